@@ -56,7 +56,8 @@ public final class Discovery {
         var self = new Registration(
                 MemberId.text(MemberId.founding(urls, token)),
                 urls.stream().map(url -> config.name() + "=" + url).collect(Collectors.joining(",")));
-        return new Config.Bootstrap(with(config, "join", rendezvous -> rendezvous.join(config.name(), self)), token);
+        return new Config.Bootstrap(
+                withRendezvous(config, "join", rendezvous -> rendezvous.join(config.name(), self)), token);
     }
 
     /// Returns the initial cluster as `name=url,...` for a process that is not a member: the discovered one, or
@@ -66,7 +67,7 @@ public final class Discovery {
             return new SrvDiscovery(config, InetAddress::getByName).observe();
         }
         return usesService(config)
-                ? with(config, "get", Rendezvous::observe)
+                ? withRendezvous(config, "get", Rendezvous::observe)
                 : config.bootstrap().initialCluster();
     }
 
@@ -85,7 +86,7 @@ public final class Discovery {
         String run(Rendezvous rendezvous) throws IOException, InterruptedException;
     }
 
-    private static String with(Config config, String verb, Operation operation) throws IOException {
+    private static String withRendezvous(Config config, String verb, Operation operation) throws IOException {
         var settings = config.settings();
         try (var registry = usesUrl(config)
                 ? new V2Registry(settings.text("discovery"), settings.text("discovery-proxy"))

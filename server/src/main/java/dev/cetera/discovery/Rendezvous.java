@@ -50,12 +50,12 @@ final class Rendezvous {
     String join(String name, Registration self) throws IOException, InterruptedException {
         int size = size();
         var first = first(size, list());
-        if (has(first, self) && !registry.allowsRepeatedRegistration()) {
+        if (containsMember(first, self) && !registry.allowsRepeatedRegistration()) {
             throw new IOException("member \"" + name + "\" has previously registered with discovery service token ("
                     + registry.address() + "). Check the data directory if that bootstrap succeeded,"
                     + " or use a new token if it failed");
         }
-        if (!has(first, self)) {
+        if (!containsMember(first, self)) {
             if (first.size() == size) {
                 throw new ClusterFullException();
             }
@@ -65,15 +65,15 @@ final class Rendezvous {
             });
         }
         var members = await(size, self);
-        if (!has(members, self)) {
+        if (!containsMember(members, self)) {
             throw new ClusterFullException();
         }
-        return text(members);
+        return toInitialCluster(members);
     }
 
     /// Returns the initial cluster once it is complete, without registering.
     String observe() throws IOException, InterruptedException {
-        return text(await(size(), null));
+        return toInitialCluster(await(size(), null));
     }
 
     private int size() throws IOException, InterruptedException {
@@ -136,11 +136,11 @@ final class Rendezvous {
         return listing.registrations().stream().limit(size).toList();
     }
 
-    private static boolean has(List<Registration> members, Registration self) {
+    private static boolean containsMember(List<Registration> members, Registration self) {
         return members.stream().anyMatch(member -> member.id().equals(self.id()));
     }
 
-    private static String text(List<Registration> members) throws IOException {
+    private static String toInitialCluster(List<Registration> members) throws IOException {
         var text = members.stream().map(Registration::urls).collect(Collectors.joining(","));
         try {
             if (InitialCluster.parse(text).names().size() != members.size()) {

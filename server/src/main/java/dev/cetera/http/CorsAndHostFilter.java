@@ -30,17 +30,17 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";
     private static final String HEADERS = "accept, content-type, authorization";
     /// The path prefixes without CORS headers or preflight support: etcd 3.3 passes them directly to the gateway.
-    private static final List<String> UNTOLD = List.of("/v3beta", "/v3alpha/");
+    private static final List<String> NO_CORS_PREFIXES = List.of("/v3beta", "/v3alpha/");
 
-    private static final List<String> GATEWAY = List.of("/v3beta/", "/v3alpha/", "/v3/");
+    private static final List<String> GATEWAY_PREFIXES = List.of("/v3beta/", "/v3alpha/", "/v3/");
 
     private static final Response EMPTY = new Response(200, "", ByteString.EMPTY, Map.of());
 
     private final Web web;
     /// The `Access-Control-Allow-Origin` of the pending response, or null to send no CORS headers.
-    private @Nullable String allowed;
+    private @Nullable String allowedOrigin;
 
-    private boolean refusing;
+    private boolean discarding;
 
     private CorsAndHostFilter(Web web) {
         this.web = web;
@@ -55,9 +55,9 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof HttpRequest request) {
-            refusing = !begin(ctx, request);
+            discarding = !admit(ctx, request);
         }
-        if (refusing) {
+        if (discarding) {
             ReferenceCountUtil.release(message);
         } else {
             ctx.fireChannelRead(message);
@@ -65,31 +65,31 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     }
 
     /// Applies the policies to a request. Returns true to pass it on, or false if a response has already been sent.
-    private boolean begin(ChannelHandlerContext ctx, HttpRequest request) {
-        allowed = null;
+    private boolean admit(ChannelHandlerContext ctx, HttpRequest request) {
+        allowedOrigin = null;
         if (request.decoderResult().isFailure()) {
             return true;
         }
         var host = host(request.headers());
-        if (!TlsState.isOn(ctx.channel()) && !isKnown(host)) {
-            answer(ctx, request, Response.error(421, unrecognized(host)));
+        if (!TlsState.isOn(ctx.channel()) && !isHostAllowed(host)) {
+            respond(ctx, request, Response.error(421, unrecognized(host)));
             return false;
         }
         var path = path(request);
         var origin = request.headers().get("Origin", "");
         // A browser sends a form by POST without a preflight request.
         boolean postsV2 = path.startsWith("/v2/") && request.method().name().equals("POST");
-        if ((postsV2 || startsWithOneOf(path, GATEWAY))
-                && !mayCall(origin, request.headers().get("Host", ""))) {
-            answer(ctx, request, Response.error(403, "403 Forbidden: origin " + origin + " is not allowed by --cors"));
+        if ((postsV2 || startsWithOneOf(path, GATEWAY_PREFIXES))
+                && !isOriginAllowed(origin, request.headers().get("Host", ""))) {
+            respond(ctx, request, Response.error(403, "403 Forbidden: origin " + origin + " is not allowed by --cors"));
             return false;
         }
-        if (startsWithOneOf(path, UNTOLD)) {
+        if (startsWithOneOf(path, NO_CORS_PREFIXES)) {
             return true;
         }
-        allowed = web.origins().contains(ANY) ? ANY : web.origins().contains(origin) ? origin : null;
+        allowedOrigin = web.origins().contains(ANY) ? ANY : web.origins().contains(origin) ? origin : null;
         if (request.method().name().equals("OPTIONS")) {
-            answer(ctx, request, EMPTY);
+            respond(ctx, request, EMPTY);
             return false;
         }
         return true;
@@ -104,12 +104,12 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         return prefixes.stream().anyMatch(path::startsWith);
     }
 
-    private boolean isKnown(String host) {
+    private boolean isHostAllowed(String host) {
         return web.hosts().isEmpty() || web.hosts().contains(ANY) || web.hosts().contains(host);
     }
 
     /// Returns whether the `Origin` header is absent, is allowed by `--cors`, or denotes a same-origin request.
-    private boolean mayCall(String origin, String host) {
+    private boolean isOriginAllowed(String origin, String host) {
         return origin.isEmpty()
                 || web.origins().contains(ANY)
                 || web.origins().contains(origin)
@@ -140,13 +140,13 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
                 """.formatted(host.replace("\\", "\\\\").replace("\"", "\\\""));
     }
 
-    private void answer(ChannelHandlerContext ctx, HttpRequest request, Response reply) {
+    private void respond(ChannelHandlerContext ctx, HttpRequest request, Response reply) {
         var response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
                 HttpResponseStatus.valueOf(reply.status()),
                 Unpooled.wrappedBuffer(reply.body().asReadOnlyByteBuffer()));
         var headers = response.headers();
-        allow(headers);
+        addCorsHeaders(headers);
         if (!reply.contentType().isEmpty()) {
             headers.set("Content-Type", reply.contentType());
         }
@@ -163,8 +163,8 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         }
     }
 
-    private void allow(HttpHeaders headers) {
-        var origin = allowed;
+    private void addCorsHeaders(HttpHeaders headers) {
+        var origin = allowedOrigin;
         if (origin != null) {
             headers.set("Access-Control-Allow-Headers", HEADERS);
             headers.set("Access-Control-Allow-Methods", METHODS);
@@ -174,10 +174,10 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        if (allowed != null && message instanceof HttpResponse response && !ResponseParts.isInterim(response)) {
+        if (allowedOrigin != null && message instanceof HttpResponse response && !ResponseParts.isInterim(response)) {
             var others = response.headers().copy();
             response.headers().clear();
-            allow(response.headers());
+            addCorsHeaders(response.headers());
             response.headers().add(others);
         }
         var _ = ctx.write(message, promise);

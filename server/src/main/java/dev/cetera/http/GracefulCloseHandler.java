@@ -12,27 +12,27 @@ import io.netty.handler.codec.http.HttpResponse;
 /// Closes an HTTP/1.1 connection gracefully after its last response, so that a pending response is not lost and the
 /// client sends no further requests. Sits directly after the codec. Confined to the event loop.
 public final class GracefulCloseHandler extends ChannelDuplexHandler {
-    private static final Object LEAVE = new Object();
+    private static final Object CLOSE_WHEN_IDLE = new Object();
 
-    private int unanswered;
-    private boolean leaving;
+    private int inFlight;
+    private boolean closing;
 
     /// Closes a connection as soon as it has no request in flight. May be called from any thread.
     public static void leave(Channel connection) {
-        connection.pipeline().fireUserEventTriggered(LEAVE);
+        connection.pipeline().fireUserEventTriggered(CLOSE_WHEN_IDLE);
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (!event.equals(LEAVE)) {
+        if (!event.equals(CLOSE_WHEN_IDLE)) {
             ctx.fireUserEventTriggered(event);
             return;
         }
-        leaving = true;
-        if (unanswered == 0) {
+        closing = true;
+        if (inFlight == 0) {
             // Close after the pending writes are flushed, unless another request has arrived in the meantime.
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> {
-                if (unanswered == 0) {
+                if (inFlight == 0) {
                     var _ = ctx.close();
                 }
             });
@@ -42,20 +42,20 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof HttpRequest) {
-            unanswered++;
+            inFlight++;
         }
         ctx.fireChannelRead(message);
     }
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        boolean last = leaving && unanswered == 1 && !ResponseParts.isInterim(message);
+        boolean last = closing && inFlight == 1 && !ResponseParts.isInterim(message);
         if (last && message instanceof HttpResponse head) {
             head.headers().set("Connection", "close");
         }
         boolean ends = ResponseParts.isEnd(message);
-        if (ends && unanswered > 0) {
-            unanswered--;
+        if (ends && inFlight > 0) {
+            inFlight--;
         }
         var written = ctx.write(message, promise);
         if (last && ends) {

@@ -101,24 +101,24 @@ public final class HttpPipeline {
     private static final class HeadDeadline extends ChannelDuplexHandler {
         /// The body size above which a connection counts as in use, and not merely held open, before its first
         /// request is complete.
-        private static final int MUCH_BYTES = 64 << 10;
+        private static final int ACTIVE_BODY_BYTES = 64 << 10;
 
         /// The idle timeout between requests, as a multiple of the deadline. Clients poll every one to five
         /// minutes over a kept-alive connection, and few retry if it closes just as they send a request.
-        private static final int PAUSE = 6;
+        private static final int IDLE_TIMEOUT_FACTOR = 6;
 
         private final ConnectionDeadline deadline;
-        private final ConnectionDeadline pause;
-        private boolean asked;
+        private final ConnectionDeadline idleDeadline;
+        private boolean inUse;
         private long bodyBytes;
         /// The number of requests whose response has not ended.
-        private int underWay;
+        private int inFlight;
         /// Whether the end of a response has been written but not yet flushed to the socket.
-        private boolean leaving;
+        private boolean flushing;
 
         HeadDeadline(long millis) {
             deadline = new ConnectionDeadline(millis);
-            pause = new ConnectionDeadline(PAUSE * millis);
+            idleDeadline = new ConnectionDeadline(IDLE_TIMEOUT_FACTOR * millis);
         }
 
         @Override
@@ -129,22 +129,22 @@ public final class HttpPipeline {
         @Override
         public void handlerRemoved(ChannelHandlerContext ctx) {
             deadline.stop();
-            pause.stop();
+            idleDeadline.stop();
         }
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             if (message instanceof HttpRequest) {
-                underWay++;
+                inFlight++;
                 deadline.stop();
-                if (!leaving) {
-                    pause.stop();
+                if (!flushing) {
+                    idleDeadline.stop();
                 }
             }
-            if (!asked && message instanceof HttpContent part) {
+            if (!inUse && message instanceof HttpContent part) {
                 bodyBytes += part.content().readableBytes();
-                if (part instanceof LastHttpContent || bodyBytes > MUCH_BYTES) {
-                    asked(ctx);
+                if (part instanceof LastHttpContent || bodyBytes > ACTIVE_BODY_BYTES) {
+                    markInUse(ctx);
                 }
             }
             ctx.fireChannelRead(message);
@@ -152,35 +152,35 @@ public final class HttpPipeline {
 
         @Override
         public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-            if (!asked && !ResponseParts.isInterim(message)) {
-                asked(ctx);
+            if (!inUse && !ResponseParts.isInterim(message)) {
+                markInUse(ctx);
             }
-            boolean ends = ResponseParts.isEnd(message) && underWay > 0;
+            boolean ends = ResponseParts.isEnd(message) && inFlight > 0;
             if (ends) {
-                underWay--;
-                leaving = true;
-                pause.start(ctx);
+                inFlight--;
+                flushing = true;
+                idleDeadline.start(ctx);
             }
             var written = ctx.write(message, promise);
             if (ends) {
                 written.addListener(_ -> {
                     if (written.isSuccess()) {
-                        left();
+                        onResponseFlushed();
                     }
                 });
             }
         }
 
         /// Handles a flushed response. A pipelined request, if any, is now in flight.
-        private void left() {
-            leaving = false;
-            if (underWay > 0) {
-                pause.stop();
+        private void onResponseFlushed() {
+            flushing = false;
+            if (inFlight > 0) {
+                idleDeadline.stop();
             }
         }
 
-        private void asked(ChannelHandlerContext ctx) {
-            asked = true;
+        private void markInUse(ChannelHandlerContext ctx) {
+            inUse = true;
             ConnectionLimit.asked(ctx.channel());
         }
     }
@@ -222,20 +222,20 @@ public final class HttpPipeline {
         private final Supplier<@Nullable HttpRouter> pages;
         private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
         /// The deadline for the remaining responses, which starts when the client half-closes.
-        private final ConnectionDeadline lastAnswers;
+        private final ConnectionDeadline halfCloseDeadline;
 
         private boolean busy;
 
-        RoutingHandler(Supplier<@Nullable HttpRouter> pages, long lastAnswersMillis) {
+        RoutingHandler(Supplier<@Nullable HttpRouter> pages, long halfCloseMillis) {
             super(false);
             this.pages = pages;
-            this.lastAnswers = new ConnectionDeadline(lastAnswersMillis);
+            this.halfCloseDeadline = new ConnectionDeadline(halfCloseMillis);
         }
 
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof ChannelInputShutdownEvent) {
-                lastAnswers.start(ctx);
+                halfCloseDeadline.start(ctx);
                 GracefulCloseHandler.leave(ctx.channel());
             }
             ctx.fireUserEventTriggered(event);
@@ -243,11 +243,11 @@ public final class HttpPipeline {
 
         @Override
         public void handlerRemoved(ChannelHandlerContext ctx) {
-            lastAnswers.stop();
+            halfCloseDeadline.stop();
         }
 
         /// Allows half-closure while a routed request is in flight. TLS connections never allow it.
-        private void outlastClient(ChannelHandlerContext ctx) {
+        private void updateHalfClosure(ChannelHandlerContext ctx) {
             if (!TlsState.isOn(ctx.channel())) {
                 var _ = ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, busy);
             }
@@ -261,27 +261,27 @@ public final class HttpPipeline {
                 return;
             }
             waiting.add(request);
-            next(ctx);
+            dispatchNext(ctx);
         }
 
-        private void next(ChannelHandlerContext ctx) {
+        private void dispatchNext(ChannelHandlerContext ctx) {
             var request = busy ? null : waiting.poll();
             if (request == null) {
                 return;
             }
             busy = true;
-            outlastClient(ctx);
+            updateHalfClosure(ctx);
             var body = ByteString.copyFrom(request.content().nioBuffer());
             request.release(); // the response may be slow, or never come
             var malformed = request.decoderResult().cause();
             if (malformed != null) {
                 LOG.warning("rejected connection from \"" + Connections.remoteAddress(ctx.channel()) + "\" (error \""
                         + malformed.getMessage() + "\")");
-                write(ctx, refusal(malformed), HttpMethod.GET, false);
+                write(ctx, errorResponse(malformed), HttpMethod.GET, false);
                 return;
             }
-            var open = pages.get();
-            if (open == null) {
+            var router = pages.get();
+            if (router == null) {
                 // A connection that the client closes is read even if the port is not serving yet.
                 var _ = ctx.close();
                 return;
@@ -289,16 +289,18 @@ public final class HttpPipeline {
             boolean keepAlive = HttpUtil.isKeepAlive(request);
             var uri = request.uri();
             int query = uri.indexOf('?');
-            var asked = new Request(
+            var routedRequest = new Request(
                     request.method().name(),
                     query < 0 ? uri : uri.substring(0, query),
                     query < 0 ? "" : uri.substring(query + 1),
                     request.headers(),
                     body);
-            open.serve(asked, reply -> ctx.executor().execute(() -> write(ctx, reply, request.method(), keepAlive)));
+            router.serve(
+                    routedRequest,
+                    reply -> ctx.executor().execute(() -> write(ctx, reply, request.method(), keepAlive)));
         }
 
-        private static Response refusal(Throwable malformed) {
+        private static Response errorResponse(Throwable malformed) {
             return switch (malformed) {
                 case TooLongHttpHeaderException _ -> Response.error(431, "431 Request Header Fields Too Large");
                 case TooLongHttpLineException _ -> Response.error(414, "414 Request URI Too Long");
@@ -315,11 +317,11 @@ public final class HttpPipeline {
                             : Unpooled.wrappedBuffer(reply.body().asReadOnlyByteBuffer()));
             var headers = response.headers();
             // Go's header order: sorted by name, followed by the headers that the server adds.
-            var told = new TreeMap<>(reply.headers());
+            var sortedHeaders = new TreeMap<>(reply.headers());
             if (reply.status() != 204 && !reply.contentType().isEmpty()) {
-                told.put("Content-Type", reply.contentType());
+                sortedHeaders.put("Content-Type", reply.contentType());
             }
-            told.forEach(headers::set);
+            sortedHeaders.forEach(headers::set);
             headers.set("Date", now());
             if (reply.status() != 204) {
                 headers.set("Content-Length", reply.body().size());
@@ -335,8 +337,8 @@ public final class HttpPipeline {
             written.addListener(_ -> {
                 if (written.isSuccess()) {
                     busy = false;
-                    outlastClient(ctx); // only after the write, so that a half-close does not truncate the response
-                    next(ctx);
+                    updateHalfClosure(ctx); // only after the write, so that a half-close does not truncate the response
+                    dispatchNext(ctx);
                 }
             });
         }

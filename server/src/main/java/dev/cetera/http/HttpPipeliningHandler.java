@@ -13,22 +13,22 @@ import java.util.Queue;
 /// not read makes the member buffer only one. If the response is never written, the queued requests are dropped,
 /// because they may be long out of date. Confined to the event loop.
 final class HttpPipeliningHandler extends ChannelDuplexHandler {
-    private final Queue<Object> held = new ArrayDeque<>();
-    private boolean answering;
+    private final Queue<Object> queued = new ArrayDeque<>();
+    private boolean responding;
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (!held.isEmpty() || (answering && message instanceof HttpRequest)) {
-            held.add(message);
+        if (!queued.isEmpty() || (responding && message instanceof HttpRequest)) {
+            queued.add(message);
             ctx.channel().config().setAutoRead(false);
         } else {
-            pass(ctx, message);
+            forward(ctx, message);
         }
     }
 
-    private void pass(ChannelHandlerContext ctx, Object message) {
+    private void forward(ChannelHandlerContext ctx, Object message) {
         if (message instanceof HttpRequest) {
-            answering = true;
+            responding = true;
         }
         ctx.fireChannelRead(message);
     }
@@ -39,8 +39,8 @@ final class HttpPipeliningHandler extends ChannelDuplexHandler {
         if (ResponseParts.isEnd(message)) {
             written.addListener(_ -> {
                 if (written.isSuccess()) {
-                    answering = false;
-                    if (!held.isEmpty()) {
+                    responding = false;
+                    if (!queued.isEmpty()) {
                         ctx.executor().execute(() -> release(ctx));
                     }
                 }
@@ -49,21 +49,21 @@ final class HttpPipeliningHandler extends ChannelDuplexHandler {
     }
 
     private void release(ChannelHandlerContext ctx) {
-        if (held.isEmpty() || !ctx.channel().isActive()) {
+        if (queued.isEmpty() || !ctx.channel().isActive()) {
             return;
         }
-        while (!held.isEmpty() && !(answering && held.peek() instanceof HttpRequest)) {
-            pass(ctx, held.remove());
+        while (!queued.isEmpty() && !(responding && queued.peek() instanceof HttpRequest)) {
+            forward(ctx, queued.remove());
         }
         ctx.fireChannelReadComplete();
-        if (held.isEmpty()) {
+        if (queued.isEmpty()) {
             ctx.channel().config().setAutoRead(true);
         }
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
-        held.forEach(ReferenceCountUtil::release);
-        held.clear();
+        queued.forEach(ReferenceCountUtil::release);
+        queued.clear();
     }
 }

@@ -34,12 +34,12 @@ public final class HttpRouter {
 
     public void serve(Request request, Consumer<Response> reply) {
         if (request.path().startsWith("//")) {
-            reply.accept(moved(request)); // PathNormalizer marks redirects with a double slash
+            reply.accept(redirect(request)); // PathNormalizer marks redirects with a double slash
             return;
         }
         var handler = pages.get(request.path());
         if (handler == null) {
-            handler = below(request.path());
+            handler = longestPrefixMatch(request.path());
         }
         if (handler == null) {
             reply.accept(NOT_FOUND);
@@ -49,7 +49,7 @@ public final class HttpRouter {
     }
 
     /// Returns a redirect to the cleaned path, with the same body as Go's server.
-    private static Response moved(Request request) {
+    private static Response redirect(Request request) {
         var query = request.query();
         var to = request.path().substring(1) + (query.isEmpty() ? "" : "?" + query);
         var link = to.replace("&", "&amp;")
@@ -66,7 +66,7 @@ public final class HttpRouter {
                 .with("Location", to);
     }
 
-    private @Nullable Handler below(String path) {
+    private @Nullable Handler longestPrefixMatch(String path) {
         return pages.entrySet().stream()
                 .filter(entry -> entry.getKey().endsWith("/") && path.startsWith(entry.getKey()))
                 .max(Comparator.comparingInt(entry -> entry.getKey().length()))

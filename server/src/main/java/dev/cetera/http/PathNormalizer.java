@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /// matches, so [HttpRouter] sends the redirect. Immutable.
 final class PathNormalizer extends ChannelInboundHandlerAdapter {
     /// Matches the scheme and host of an absolute-form request target, as sent to proxies.
-    private static final Pattern WITH_HOST = Pattern.compile("https?://([^/?]*)/?");
+    private static final Pattern ABSOLUTE_FORM = Pattern.compile("https?://([^/?]*)/?");
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -46,10 +46,10 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
 
     private static void clean(HttpRequest request) {
         var target = request.uri();
-        var withHost = WITH_HOST.matcher(target);
-        if (withHost.lookingAt()) {
-            request.headers().set(HttpHeaderNames.HOST, withHost.group(1));
-            target = "/" + target.substring(withHost.end());
+        var absoluteForm = ABSOLUTE_FORM.matcher(target);
+        if (absoluteForm.lookingAt()) {
+            request.headers().set(HttpHeaderNames.HOST, absoluteForm.group(1));
+            target = "/" + target.substring(absoluteForm.end());
             request.setUri(target);
         }
         int query = target.indexOf('?');

@@ -14,7 +14,7 @@ public record Request(String method, String path, String query, HttpHeaders head
     public List<String> parameters(String name) {
         try {
             return new QueryStringDecoder(query, false).parameters().getOrDefault(name, List.of());
-        } catch (IllegalArgumentException unreadable) {
+        } catch (IllegalArgumentException malformed) {
             return List.of();
         }
     }

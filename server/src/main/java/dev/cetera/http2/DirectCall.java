@@ -46,14 +46,14 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     private byte @Nullable [] request;
 
     private ServerCall.@Nullable Listener<Q> listener;
-    private boolean wanted;
+    private boolean requested;
     private boolean answered;
 
     // State owned by the service until it closes the call, then by the event loop
     private @Nullable InputStream message;
     private int messageBytes;
     /// The serialized response with its gRPC prefix. Replaces `message` if that is large.
-    private @Nullable ByteBuf written;
+    private @Nullable ByteBuf serialized;
 
     private @Nullable Status status;
 
@@ -81,8 +81,8 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         request = whole;
         try {
             listener = method.getServerCallHandler().startCall(this, metadata);
-        } catch (RuntimeException broken) {
-            calls.failed(stream, broken);
+        } catch (RuntimeException failure) {
+            calls.failed(stream, failure);
         }
         deliver();
     }
@@ -90,13 +90,13 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     private void deliver() {
         var whole = request;
         var service = listener;
-        if (wanted && whole != null && service != null) {
+        if (requested && whole != null && service != null) {
             request = null;
             try {
                 service.onMessage(method.getMethodDescriptor().parseRequest(new ByteArrayMessage(whole)));
                 service.onHalfClose();
-            } catch (RuntimeException broken) {
-                calls.failed(stream, broken);
+            } catch (RuntimeException failure) {
+                calls.failed(stream, failure);
             }
         }
     }
@@ -108,7 +108,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     /// Returns the size of the response message including its prefix, or 0 if there is none.
     int dataBytes() {
-        return message == null && written == null ? 0 : Frames.PREFIX_BYTES + messageBytes;
+        return message == null && serialized == null ? 0 : Frames.PREFIX_BYTES + messageBytes;
     }
 
     /// Returns whether the call succeeded with a small response that has not been serialized yet.
@@ -131,8 +131,8 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     /// Returns the response message with its prefix, or null if there is none. The caller must release it.
     @Nullable
     ByteBuf takeData() {
-        var data = written;
-        written = null;
+        var data = serialized;
+        serialized = null;
         if (message != null) {
             data = calls.buffer(dataBytes());
             writeData(new ByteBufOutputStream(data));
@@ -170,8 +170,8 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
             service.onComplete();
         } else if (isTimed) {
             // As in grpc-java, the context shows the service whether the deadline has expired.
-            long left = deadlineNanos - System.nanoTime();
-            try (var timed = Context.ROOT.withDeadlineAfter(left, TimeUnit.NANOSECONDS, calls.loop())) {
+            long remainingNanos = deadlineNanos - System.nanoTime();
+            try (var timed = Context.ROOT.withDeadlineAfter(remainingNanos, TimeUnit.NANOSECONDS, calls.loop())) {
                 timed.run(service::onCancel);
             }
         } else {
@@ -184,7 +184,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     @Override
     public void request(int messages) {
         calls.onLoop(() -> {
-            wanted = true;
+            requested = true;
             deliver();
         });
     }
@@ -194,11 +194,11 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     public void sendHeaders(Metadata none) {}
 
     @Override
-    public void sendMessage(A answer) {
+    public void sendMessage(A response) {
         if (dataBytes() != 0) {
             throw new IllegalStateException("more than one response to " + method.getMethodDescriptor());
         }
-        var whole = method.getMethodDescriptor().streamResponse(answer);
+        var whole = method.getMethodDescriptor().streamResponse(response);
         try {
             messageBytes = whole.available();
         } catch (IOException impossible) {
@@ -214,7 +214,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         }
         status = end;
         if (messageBytes > DirectResponseWriter.SHORT_BYTES) {
-            written = takeData(); // serialize on the calling thread, to spare the event loop
+            serialized = takeData(); // serialize on the calling thread, to spare the event loop
         }
         calls.closed(this);
     }

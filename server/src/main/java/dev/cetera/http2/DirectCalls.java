@@ -25,22 +25,22 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the connection's event loop, except for the methods that a [DirectCall] uses.
 final class DirectCalls {
     /// The minimum interval between deadline checks, each of which scans all calls.
-    private static final long LOOKS_APART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final Status EXPIRED = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     private final ChannelHandlerContext ctx;
-    private final DirectServices served;
+    private final DirectServices directServices;
     private final Attributes attributes;
     private final Http2StreamWriter http2StreamWriter;
-    private final DirectResponseWriter answers;
+    private final DirectResponseWriter responseWriter;
     private final IntObjectMap<DirectCall<?, ?>> calls = new IntObjectHashMap<>();
 
     /// The deadline timer that all calls share. It fires at the earliest deadline, usually of a call that has long
     /// since finished.
-    private @Nullable Future<?> look;
+    private @Nullable Future<?> deadlineTimer;
 
-    private long lookNanos;
+    private long nextCheckNanos;
 
     /// Creates the fast path of one connection.
     ///
@@ -49,29 +49,29 @@ final class DirectCalls {
     DirectCalls(
             ChannelHandlerContext ctx,
             Http2ConnectionHandler connection,
-            DirectServices served,
+            DirectServices directServices,
             Attributes attributes,
             Http2StreamWriter http2StreamWriter) {
         this.ctx = ctx;
-        this.served = served;
+        this.directServices = directServices;
         this.attributes = attributes;
         this.http2StreamWriter = http2StreamWriter;
-        this.answers = new DirectResponseWriter(ctx, connection, served.answered());
-        ctx.pipeline().addBefore(ctx.name(), null, answers);
-        ctx.channel().closeFuture().addListener(_ -> stopLooking());
+        this.responseWriter = new DirectResponseWriter(ctx, connection, directServices.answered());
+        ctx.pipeline().addBefore(ctx.name(), null, responseWriter);
+        ctx.channel().closeFuture().addListener(_ -> cancelDeadlineTimer());
     }
 
     /// Claims a new stream if it is eligible for the fast path, and returns whether it did.
-    boolean take(int stream, Http2Headers request) {
+    boolean claim(int stream, Http2Headers request) {
         var headers = GrpcRequestHeaders.of(request);
-        var method = headers == null ? null : served.services().lookupMethod(headers.method());
+        var method = headers == null ? null : directServices.services().lookupMethod(headers.method());
         if (headers == null || method == null) {
             return false;
         }
         var call = new DirectCall<>(this, stream, method, headers);
         calls.put(stream, call);
         if (call.isTimed) {
-            lookBy(call.deadlineNanos);
+            scheduleCheckBy(call.deadlineNanos);
         }
         return true;
     }
@@ -91,7 +91,7 @@ final class DirectCalls {
         }
         var request = new byte[length];
         last.getBytes(at + Frames.PREFIX_BYTES, request);
-        served.received().accept(length);
+        directServices.received().accept(length);
         http2StreamWriter.begin(ctx, stream);
         call.start(request);
         http2StreamWriter.begun();
@@ -100,23 +100,24 @@ final class DirectCalls {
 
     /// Releases a stream that was claimed but not served. Returns its headers, or null if the stream was not claimed.
     @Nullable
-    Http2Headers giveUp(int stream) {
+    Http2Headers unclaim(int stream) {
         var call = calls.get(stream);
         return call == null
                 ? null
-                : Objects.requireNonNull(calls.remove(stream).headers()).again(call.deadlineNanos - System.nanoTime());
+                : Objects.requireNonNull(calls.remove(stream).headers())
+                        .toHttp2Headers(call.deadlineNanos - System.nanoTime());
     }
 
     /// Sends the response headers of a direct call whose message is about to be sent in chunks.
     void beginAnswer(int stream) {
         if (calls.containsKey(stream)) {
-            answers.begin(stream);
+            responseWriter.begin(stream);
         }
     }
 
     /// Ends a call whose deadline passed before its request was complete. Its service never sees the request.
     void expire(int stream) {
-        answers.refuse(stream, EXPIRED);
+        responseWriter.refuse(stream, EXPIRED);
     }
 
     /// Ends the call of a stream that either side has closed or is closing.
@@ -132,29 +133,29 @@ final class DirectCalls {
     }
 
     /// Fails a stream whose service threw an exception.
-    void failed(int stream, RuntimeException broken) {
-        answers.fail(stream, broken);
+    void failed(int stream, RuntimeException failure) {
+        responseWriter.fail(stream, failure);
     }
 
-    private void lookBy(long nanos) {
-        if (look == null || lookNanos - nanos > LOOKS_APART_NANOS) {
-            stopLooking();
+    private void scheduleCheckBy(long nanos) {
+        if (deadlineTimer == null || nextCheckNanos - nanos > MIN_CHECK_INTERVAL_NANOS) {
+            cancelDeadlineTimer();
             long now = System.nanoTime();
-            long wait = Math.max(nanos - now, LOOKS_APART_NANOS);
-            lookNanos = now + wait;
-            look = loop().schedule(this::endOverdue, wait, TimeUnit.NANOSECONDS);
+            long wait = Math.max(nanos - now, MIN_CHECK_INTERVAL_NANOS);
+            nextCheckNanos = now + wait;
+            deadlineTimer = loop().schedule(this::cancelExpiredCalls, wait, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void stopLooking() {
-        if (look != null) {
-            look.cancel(false);
-            look = null;
+    private void cancelDeadlineTimer() {
+        if (deadlineTimer != null) {
+            deadlineTimer.cancel(false);
+            deadlineTimer = null;
         }
     }
 
-    private void endOverdue() {
-        look = null;
+    private void cancelExpiredCalls() {
+        deadlineTimer = null;
         long now = System.nanoTime();
         for (var call : List.copyOf(calls.values())) {
             if (!call.isTimed || call.isAnswered() || !calls.containsKey(call.stream)) {
@@ -162,9 +163,9 @@ final class DirectCalls {
             }
             if (now - call.deadlineNanos >= 0) {
                 ended(call.stream); // end it now; the reset is delayed if the client is not reading
-                answers.reset(call.stream, Http2Error.CANCEL);
+                responseWriter.reset(call.stream, Http2Error.CANCEL);
             } else {
-                lookBy(call.deadlineNanos);
+                scheduleCheckBy(call.deadlineNanos);
             }
         }
     }
@@ -183,12 +184,12 @@ final class DirectCalls {
         return ctx.alloc().ioBuffer(bytes);
     }
 
-    void onLoop(Runnable what) {
-        http2StreamWriter.together(what);
+    void onLoop(Runnable task) {
+        http2StreamWriter.together(task);
     }
 
     /// Schedules the response of a call that its service has closed.
     void closed(DirectCall<?, ?> call) {
-        onLoop(() -> answers.add(call));
+        onLoop(() -> responseWriter.add(call));
     }
 }

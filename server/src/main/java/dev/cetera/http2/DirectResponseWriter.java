@@ -33,11 +33,11 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     static final int SHORT_BYTES = 4 * 1024;
 
     /// The framing overhead of a response whose headers are in the HPACK table. Otherwise the buffer grows.
-    private static final int FRAMES_BYTES = 3 * Http2CodecUtil.FRAME_HEADER_LENGTH + 4;
+    private static final int FRAMING_BYTES = 3 * Http2CodecUtil.FRAME_HEADER_LENGTH + 4;
 
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler connection;
-    private final Http2HeadersEncoder table;
+    private final Http2HeadersEncoder headersEncoder;
     private final LongConsumer counter;
     private final Runnable send = this::send;
     private List<DirectCall<?, ?>> ready = new ArrayList<>();
@@ -51,7 +51,8 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         this.ctx = ctx;
         this.connection = connection;
         // Netty's headers encoder is its own configuration object; there is no other way to obtain it.
-        this.table = (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
+        this.headersEncoder =
+                (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
         this.counter = counter;
     }
 
@@ -72,26 +73,26 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
 
     /// Sends the headers of a response whose message is written elsewhere.
     void begin(int stream) {
-        write(stream, GrpcResponseHeaders.BEGINNING, false);
+        write(stream, GrpcResponseHeaders.INITIAL_HEADERS, false);
         connection.flush(ctx);
     }
 
     /// Ends a stream whose service has failed.
-    void fail(int stream, RuntimeException broken) {
-        var why = Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, broken, "the service failed");
-        connection.onError(ctx, false, why);
+    void fail(int stream, RuntimeException failure) {
+        var error = Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, failure, "the service failed");
+        connection.onError(ctx, false, error);
     }
 
-    void reset(int stream, Http2Error why) {
-        var _ = connection.resetStream(ctx, stream, why.code(), ctx.newPromise());
+    void reset(int stream, Http2Error error) {
+        var _ = connection.resetStream(ctx, stream, error.code(), ctx.newPromise());
         connection.flush(ctx);
     }
 
     /// Writes the ready responses. grpc-java's handler flushes next, so they need no system call of their own.
     @Override
-    public void channelReadComplete(ChannelHandlerContext here) {
+    public void channelReadComplete(ChannelHandlerContext handlerCtx) {
         writeReady();
-        here.fireChannelReadComplete();
+        handlerCtx.fireChannelReadComplete();
     }
 
     private void send() {
@@ -110,11 +111,11 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         ready = new ArrayList<>();
         try {
             write(calls);
-        } catch (Http2Exception | RuntimeException | OutOfMemoryError broken) {
+        } catch (Http2Exception | RuntimeException | OutOfMemoryError failure) {
             // Close the connection: the remaining calls would hang, and the HPACK tables may be out of sync.
             calls.forEach(DirectCall::dropData);
-            var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "cannot write responses");
-            connection.onError(ctx, true, why);
+            var error = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, failure, "cannot write responses");
+            connection.onError(ctx, true, error);
         }
     }
 
@@ -152,17 +153,17 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     ///
     /// @param bytes the total size of their DATA payloads
     private void frame(List<DirectCall<?, ?>> calls, int bytes) throws Http2Exception {
-        var frames = ctx.alloc().ioBuffer(bytes + calls.size() * FRAMES_BYTES);
+        var frames = ctx.alloc().ioBuffer(bytes + calls.size() * FRAMING_BYTES);
         try {
             var data = new ByteBufOutputStream(frames);
             for (var call : calls) {
-                headers(frames, call.stream, GrpcResponseHeaders.BEGINNING, Http2Flags.END_HEADERS);
+                headers(frames, call.stream, GrpcResponseHeaders.INITIAL_HEADERS, Http2Flags.END_HEADERS);
                 frameHeader(frames, call.dataBytes(), Http2FrameTypes.DATA, 0, call.stream);
                 call.writeData(data);
                 headers(
                         frames,
                         call.stream,
-                        GrpcResponseHeaders.GOOD_END,
+                        GrpcResponseHeaders.OK_TRAILERS,
                         Http2Flags.END_HEADERS | Http2Flags.END_STREAM);
                 call.answered();
             }
@@ -181,7 +182,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     private void headers(ByteBuf frames, int stream, Http2Headers headers, int flags) throws Http2Exception {
         int start = frames.writerIndex();
         frameHeader(frames, 0, Http2FrameTypes.HEADERS, flags, stream);
-        table.encodeHeaders(stream, headers, frames);
+        headersEncoder.encodeHeaders(stream, headers, frames);
         frames.setMedium(start, frames.writerIndex() - start - Http2CodecUtil.FRAME_HEADER_LENGTH);
     }
 
@@ -210,7 +211,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         call.answered();
         if (data != null) {
             counter.accept(data.readableBytes() - Frames.PREFIX_BYTES);
-            write(call.stream, GrpcResponseHeaders.BEGINNING, false);
+            write(call.stream, GrpcResponseHeaders.INITIAL_HEADERS, false);
             var _ = connection.encoder().writeData(ctx, call.stream, data, 0, false, ctx.newPromise());
         }
         var status = call.status();

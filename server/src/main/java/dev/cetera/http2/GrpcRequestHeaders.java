@@ -30,16 +30,16 @@ record GrpcRequestHeaders(
     static final long NO_TIMEOUT = Long.MAX_VALUE;
 
     /// Marks a timeout that cannot be parsed.
-    private static final long ODD_TIMEOUT = -1;
+    private static final long INVALID_TIMEOUT = -1;
 
     static final AsciiString GRPC = AsciiString.cached("application/grpc");
     private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
     private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
-    private static final int MOST_TIMEOUT_DIGITS = 8;
+    private static final int MAX_TIMEOUT_DIGITS = 8;
 
     /// A longer timeout is treated as none. In milliseconds, this value fits into the eight digits that gRPC allows.
-    private static final long MOST_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
+    private static final long MAX_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
 
     /// The full names of the frequently called methods, by path.
     private static final Map<AsciiString, String> METHODS = Stream.of(
@@ -50,33 +50,33 @@ record GrpcRequestHeaders(
             .collect(Collectors.toUnmodifiableMap(name -> AsciiString.cached("/" + name), name -> name));
 
     /// The names of the retained metadata, in the order of [MetadataKeys#ALL].
-    private static final AsciiString[] HEEDED =
+    private static final AsciiString[] RETAINED_NAMES =
             MetadataKeys.ALL.stream().map(key -> AsciiString.cached(key.name())).toArray(AsciiString[]::new);
 
     /// Returns the retained headers, or null if grpc-java must handle the call.
     static @Nullable GrpcRequestHeaders of(Http2Headers request) {
         var method = request.path() instanceof AsciiString path ? METHODS.get(path) : null;
-        if (method == null || !areUsual(request)) {
+        if (method == null || !isSupported(request)) {
             return null;
         }
-        long timeoutNanos = nanos(request.get(TIMEOUT));
-        if (timeoutNanos == ODD_TIMEOUT) {
+        long timeoutNanos = parseTimeout(request.get(TIMEOUT));
+        if (timeoutNanos == INVALID_TIMEOUT) {
             return null;
         }
-        var heeded = new @Nullable CharSequence[HEEDED.length];
+        var heeded = new @Nullable CharSequence[RETAINED_NAMES.length];
         for (int i = 0; i < heeded.length; i++) {
-            heeded[i] = request.get(HEEDED[i]);
+            heeded[i] = request.get(RETAINED_NAMES[i]);
         }
         return new GrpcRequestHeaders(method, timeoutNanos, heeded);
     }
 
     /// Returns the timeout of any call, or [#NO_TIMEOUT] if it is absent or invalid.
     static long timeoutNanos(Http2Headers request) {
-        long nanos = nanos(request.get(TIMEOUT));
-        return nanos == ODD_TIMEOUT ? NO_TIMEOUT : nanos;
+        long nanos = parseTimeout(request.get(TIMEOUT));
+        return nanos == INVALID_TIMEOUT ? NO_TIMEOUT : nanos;
     }
 
-    private static boolean areUsual(Http2Headers request) {
+    private static boolean isSupported(Http2Headers request) {
         var type = request.get(HttpHeaderNames.CONTENT_TYPE);
         var encoding = request.get(ENCODING);
         return (GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
@@ -86,19 +86,19 @@ record GrpcRequestHeaders(
                 && !request.contains(HttpHeaderNames.CONNECTION);
     }
 
-    private static long nanos(@Nullable CharSequence text) {
+    private static long parseTimeout(@Nullable CharSequence text) {
         if (text == null) {
             return NO_TIMEOUT;
         }
         int digits = text.length() - 1;
-        if (digits < 1 || digits > MOST_TIMEOUT_DIGITS) {
-            return ODD_TIMEOUT;
+        if (digits < 1 || digits > MAX_TIMEOUT_DIGITS) {
+            return INVALID_TIMEOUT;
         }
         long number = 0;
         for (int i = 0; i < digits; i++) {
             int digit = text.charAt(i) - '0';
             if (digit < 0 || digit > 9) {
-                return ODD_TIMEOUT;
+                return INVALID_TIMEOUT;
             }
             number = number * 10 + digit;
         }
@@ -109,9 +109,9 @@ record GrpcRequestHeaders(
             case 'S' -> TimeUnit.SECONDS.toNanos(number);
             case 'M' -> TimeUnit.MINUTES.toNanos(number);
             case 'H' -> TimeUnit.HOURS.toNanos(number);
-            default -> ODD_TIMEOUT;
+            default -> INVALID_TIMEOUT;
         };
-        return nanos > MOST_TIMEOUT_NANOS ? NO_TIMEOUT : nanos;
+        return nanos > MAX_TIMEOUT_NANOS ? NO_TIMEOUT : nanos;
     }
 
     /// Returns the metadata to pass to the service.
@@ -129,7 +129,7 @@ record GrpcRequestHeaders(
     /// Rebuilds the HTTP/2 headers for a call that falls back to grpc-java.
     ///
     /// @param remainingNanos the time until the deadline, if the call has one
-    Http2Headers again(long remainingNanos) {
+    Http2Headers toHttp2Headers(long remainingNanos) {
         var request = new DefaultHttp2Headers(false)
                 .method(HttpMethod.POST.asciiName())
                 .path(new AsciiString("/" + method))
@@ -142,7 +142,7 @@ record GrpcRequestHeaders(
         for (int i = 0; i < heeded.length; i++) {
             var value = heeded[i];
             if (value != null) {
-                request.add(HEEDED[i], value);
+                request.add(RETAINED_NAMES[i], value);
             }
         }
         return request;

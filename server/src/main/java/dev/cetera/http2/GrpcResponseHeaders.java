@@ -14,11 +14,11 @@ import io.netty.util.AsciiString;
 /// The response headers and trailers of a [DirectCall], as specified by the gRPC project's "gRPC over HTTP2".
 final class GrpcResponseHeaders {
     /// The initial headers of every response.
-    static final Http2Headers BEGINNING = ReadOnlyHttp2Headers.serverHeaders(
+    static final Http2Headers INITIAL_HEADERS = ReadOnlyHttp2Headers.serverHeaders(
             false, HttpResponseStatus.OK.codeAsText(), HttpHeaderNames.CONTENT_TYPE, GrpcRequestHeaders.GRPC);
 
     /// The trailers of a successful response.
-    static final Http2Headers GOOD_END = ReadOnlyHttp2Headers.trailers(
+    static final Http2Headers OK_TRAILERS = ReadOnlyHttp2Headers.trailers(
             false,
             AsciiString.cached("grpc-status"),
             AsciiString.cached("0"),
@@ -29,21 +29,21 @@ final class GrpcResponseHeaders {
 
     /// Returns the trailers of a response whose headers have been sent.
     static Http2Headers end(Status status) {
-        return status.isOk() ? GOOD_END : with(new DefaultHttp2Headers(false), status);
+        return status.isOk() ? OK_TRAILERS : withStatus(new DefaultHttp2Headers(false), status);
     }
 
     /// Returns a Trailers-Only response.
     static Http2Headers only(Status status) {
-        return with(new DefaultHttp2Headers(false).add(BEGINNING), status);
+        return withStatus(new DefaultHttp2Headers(false).add(INITIAL_HEADERS), status);
     }
 
-    private static Http2Headers with(Http2Headers headers, Status status) {
-        var told = new Metadata();
-        told.put(InternalStatus.CODE_KEY, status);
+    private static Http2Headers withStatus(Http2Headers headers, Status status) {
+        var metadata = new Metadata();
+        metadata.put(InternalStatus.CODE_KEY, status);
         if (status.getDescription() != null) {
-            told.put(InternalStatus.MESSAGE_KEY, status.getDescription());
+            metadata.put(InternalStatus.MESSAGE_KEY, status.getDescription());
         }
-        byte[][] escaped = InternalMetadata.serialize(told);
+        byte[][] escaped = InternalMetadata.serialize(metadata);
         for (int i = 0; i < escaped.length; i += 2) {
             headers.add(new AsciiString(escaped[i], false), new AsciiString(escaped[i + 1], false));
         }

@@ -38,36 +38,36 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the connection's event loop, except for [#send], [#pass], [#after], [#whenRoom] and [#unsent].
 final class Http2StreamWriter implements DirectConnection {
     /// The maximum chunk size. Apart from the socket buffer, a connection holds about this much in memory.
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int MAX_CHUNK_BYTES = 64 * 1024;
 
     /// The minimum chunk size, used when the flow-control window is smaller.
-    private static final int LEAST_BYTES = 4 * 1024;
+    private static final int MIN_CHUNK_BYTES = 4 * 1024;
 
     /// The size of an event batch from which the write timeout applies to its client.
-    private static final int MANY_EVENT_BYTES = 256 * 1024;
+    private static final int LARGE_BATCH_BYTES = 256 * 1024;
 
     /// The largest batch in which each message gets its own frame, as in etcd, because some clients treat a frame
     /// as a message. Larger batches share frames, which saves work for a client with thousands of watches.
-    private static final int FEW_MESSAGES = 4;
+    private static final int MAX_SEPARATELY_FRAMED = 4;
 
     /// The number of progress checks per [ConnectionTimeouts#readMillis].
-    private static final int LOOKS = 4;
+    private static final int CHECKS_PER_TIMEOUT = 4;
 
     /// The total number of checks allowed for one response, even if its client keeps reading: ten times the timeout.
-    private static final int LOOKS_IN_ALL = 10 * LOOKS;
+    private static final int MAX_CHECKS = 10 * CHECKS_PER_TIMEOUT;
 
     /// The response size that earns one additional check, which corresponds to 250 KB/s.
-    private static final int BYTES_PER_LOOK = 3_750_000;
+    private static final int BYTES_PER_CHECK = 3_750_000;
 
     /// The maximum number of chunks being produced at once. Flow control sees a chunk only once it is written, so
     /// without this limit every response would produce one.
     private static final int MAX_PRODUCING = 2;
 
     /// A chunk above this size, which only a large key-value causes, needs a reservation.
-    private static final int OVERSIZED_BYTES = 2 * PIECE_BYTES;
+    private static final int OVERSIZED_BYTES = 2 * MAX_CHUNK_BYTES;
 
     private final GrpcHttp2ConnectionHandler connection;
-    private final ConnectionTimeouts times;
+    private final ConnectionTimeouts timeouts;
     private final LongConsumer counter;
     private final Calls calls;
     private final ResponseBacklog responseBacklog;
@@ -82,7 +82,7 @@ final class Http2StreamWriter implements DirectConnection {
     private int producing;
     /// The chunked responses by stream ID, with the most recently served one last.
     private final Map<Integer, Flow> flows = new LinkedHashMap<>();
-    private final Map<Integer, EventStream> passages = new HashMap<>();
+    private final Map<Integer, EventStream> eventStreams = new HashMap<>();
     /// Null until the first call starts.
     private volatile @Nullable ChannelHandlerContext ctx;
     private volatile int beginning;
@@ -90,10 +90,10 @@ final class Http2StreamWriter implements DirectConnection {
     private @Nullable ResponseBatcher responseBatcher;
 
     /// The number of response chunks that are being produced, or are waiting for flow control or the socket.
-    private int pieces;
+    private int pendingChunks;
 
     /// The number of chunks of large event batches that have been written on this connection.
-    private long piecesLeft;
+    private long eventChunksWritten;
 
     private boolean listening;
     private boolean flushing;
@@ -111,21 +111,21 @@ final class Http2StreamWriter implements DirectConnection {
         void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
-    Http2StreamWriter(GrpcHttp2ConnectionHandler connection, ListenerContext lines, Calls calls) {
+    Http2StreamWriter(GrpcHttp2ConnectionHandler connection, ListenerContext listenerContext, Calls calls) {
         this.connection = connection;
-        this.times = lines.times();
-        this.counter = lines.served().answered();
-        this.responseBacklog = new ResponseBacklog(lines.unsent());
-        this.chunkBudget = lines.memory().chunks();
+        this.timeouts = listenerContext.times();
+        this.counter = listenerContext.served().answered();
+        this.responseBacklog = new ResponseBacklog(listenerContext.unsent());
+        this.chunkBudget = listenerContext.memory().chunks();
         this.calls = calls;
     }
 
     /// Marks a stream's call as starting, until [#begun] is called.
-    void begin(ChannelHandlerContext here, int stream) {
+    void begin(ChannelHandlerContext context, int stream) {
         if (responseBatcher == null) {
-            responseBatcher = ResponseBatcher.of(here.executor());
+            responseBatcher = ResponseBatcher.of(context.executor());
         }
-        ctx = here;
+        ctx = context;
         beginning = stream;
     }
 
@@ -143,21 +143,21 @@ final class Http2StreamWriter implements DirectConnection {
 
     @Override
     public int beginning() {
-        var here = ctx;
-        return here != null && here.executor().inEventLoop() ? beginning : 0;
+        var context = ctx;
+        return context != null && context.executor().inEventLoop() ? beginning : 0;
     }
 
-    private ChannelHandlerContext here() {
-        var here = ctx;
-        if (here == null) {
+    private ChannelHandlerContext requireContext() {
+        var context = ctx;
+        if (context == null) {
             throw new IllegalStateException("no call has started");
         }
-        return here;
+        return context;
     }
 
     @Override
     public void together(Runnable answer) {
-        if (here().executor().inEventLoop()) {
+        if (requireContext().executor().inEventLoop()) {
             answer.run();
         } else {
             add(answer);
@@ -170,12 +170,12 @@ final class Http2StreamWriter implements DirectConnection {
 
     @Override
     public void send(int stream, int size, Source source) {
-        var here = here();
-        here.executor().execute(() -> {
+        var context = requireContext();
+        context.executor().execute(() -> {
             listen();
             counter.accept(size);
             calls.beginAnswer(stream);
-            var flow = new Flow(here, stream, size, source, chunkAccount(here));
+            var flow = new Flow(context, stream, size, source, chunkAccount(context));
             flows.put(stream, flow);
             flow.begin();
         });
@@ -185,26 +185,26 @@ final class Http2StreamWriter implements DirectConnection {
     /// first request, which the service requests after sending them.
     @Override
     public void pass(int stream, Frames messages, Runnable gone) {
-        var here = here();
+        var context = requireContext();
         add(() -> {
             counter.accept(messages.contentBytes());
             var data = data(messages);
-            Function<ByteBuf, ChannelFuture> way = data.readableBytes() < MANY_EVENT_BYTES
-                    ? part -> write(here, stream, part)
-                    : passages.computeIfAbsent(stream, _ -> new EventStream(here, stream))::write;
-            int apart = messages.number() <= FEW_MESSAGES ? messages.number() - 1 : 0;
-            for (int i = 0; i < apart; i++) {
+            Function<ByteBuf, ChannelFuture> writer = data.readableBytes() < LARGE_BATCH_BYTES
+                    ? part -> write(context, stream, part)
+                    : eventStreams.computeIfAbsent(stream, _ -> new EventStream(context, stream))::write;
+            int separatelyFramed = messages.number() <= MAX_SEPARATELY_FRAMED ? messages.number() - 1 : 0;
+            for (int i = 0; i < separatelyFramed; i++) {
                 int length = data.getInt(data.readerIndex() + 1);
-                var _ = way.apply(data.readRetainedSlice(Frames.PREFIX_BYTES + length));
+                var _ = writer.apply(data.readRetainedSlice(Frames.PREFIX_BYTES + length));
             }
-            way.apply(data).addListener(_ -> gone.run());
-            flushSoon(here);
+            writer.apply(data).addListener(_ -> gone.run());
+            flushSoon(context);
         });
     }
 
     /// Writes data and marks a frame boundary, so that later writes on the stream are not merged into its frames.
-    private ChannelFuture write(ChannelHandlerContext here, int stream, ByteBuf data) {
-        var written = connection.encoder().writeData(here, stream, data, 0, false, here.newPromise());
+    private ChannelFuture write(ChannelHandlerContext context, int stream, ByteBuf data) {
+        var written = connection.encoder().writeData(context, stream, data, 0, false, context.newPromise());
         if (!written.isDone()) { // if it is done, the stream may be gone
             connection
                     .encoder()
@@ -229,12 +229,12 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     /// Schedules one flush for everything that is written to this connection until it runs.
-    private void flushSoon(ChannelHandlerContext here) {
+    private void flushSoon(ChannelHandlerContext context) {
         if (!flushing) {
             flushing = true;
-            here.executor().execute(() -> {
+            context.executor().execute(() -> {
                 flushing = false;
-                connection.flush(here);
+                connection.flush(context);
             });
         }
     }
@@ -257,7 +257,7 @@ final class Http2StreamWriter implements DirectConnection {
     private void abort(int stream, Http2Error error) {
         var open = connection.connection().stream(stream);
         if (open != null) {
-            reset(here(), stream, error);
+            reset(requireContext(), stream, error);
             open.close(); // Netty would keep the queued data until the client has read the reset
         }
     }
@@ -273,45 +273,45 @@ final class Http2StreamWriter implements DirectConnection {
             return;
         }
         responseBacklog.changed(change);
-        var here = ctx;
-        if (change < 0 && here != null) {
-            if (here.executor().inEventLoop()) {
-                responseBacklog.goOn();
+        var context = ctx;
+        if (change < 0 && context != null) {
+            if (context.executor().inEventLoop()) {
+                responseBacklog.drain();
             } else {
-                here.executor().execute(responseBacklog::goOn);
+                context.executor().execute(responseBacklog::drain);
             }
         }
     }
 
     @Override
     public void whenRoom(ScheduledCall call) {
-        var here = here();
-        if (here.executor().inEventLoop()) {
+        var context = requireContext();
+        if (context.executor().inEventLoop()) {
             responseBacklog.add(call);
         } else {
-            here.executor().execute(() -> responseBacklog.add(call));
+            context.executor().execute(() -> responseBacklog.add(call));
         }
     }
 
     /// Handles a chunk that was written or will not be produced, which may free capacity for any response. If there
     /// is capacity for only one chunk, the responses are served round-robin.
-    private void pieceGone(Flow of) {
-        pieces--;
-        if (pieces == 0) {
-            if (flows.remove(of.id, of)) {
-                flows.put(of.id, of);
+    private void onChunkDone(Flow owner) {
+        pendingChunks--;
+        if (pendingChunks == 0) {
+            if (flows.remove(owner.id, owner)) {
+                flows.put(owner.id, owner);
             }
-            for (var next = List.copyOf(flows.values()).iterator(); pieces == 0 && next.hasNext(); ) {
-                next.next().goOn();
+            for (var next = List.copyOf(flows.values()).iterator(); pendingChunks == 0 && next.hasNext(); ) {
+                next.next().requestNextChunk();
             }
         }
-        of.goOn();
+        owner.requestNextChunk();
     }
 
-    private MemoryBudget.Account chunkAccount(ChannelHandlerContext here) {
+    private MemoryBudget.Account chunkAccount(ChannelHandlerContext context) {
         if (chunkAccount == null) {
             var account = chunkBudget.open();
-            here.channel().closeFuture().addListener(_ -> account.close());
+            context.channel().closeFuture().addListener(_ -> account.close());
             chunkAccount = account;
         }
         return chunkAccount;
@@ -321,7 +321,7 @@ final class Http2StreamWriter implements DirectConnection {
     private void produced() {
         producing--;
         while (producing < MAX_PRODUCING && !deferred.isEmpty()) {
-            deferred.removeFirst().goOn();
+            deferred.removeFirst().requestNextChunk();
         }
     }
 
@@ -333,168 +333,171 @@ final class Http2StreamWriter implements DirectConnection {
             connection.encoder().flowController().listener(stream -> {
                 var flow = flows.get(stream.id());
                 if (flow != null) {
-                    flow.goOn();
+                    flow.requestNextChunk();
                 }
             });
         }
     }
 
     /// Cancels a stream's call and resets the stream.
-    private void reset(ChannelHandlerContext here, int stream, Http2Error why) {
+    private void reset(ChannelHandlerContext context, int stream, Http2Error errorCode) {
         try {
-            calls.forget(here, stream);
-        } catch (Http2Exception broken) {
-            connection.onError(here, true, broken);
+            calls.forget(context, stream);
+        } catch (Http2Exception failure) {
+            connection.onError(context, true, failure);
         }
-        var _ = connection.resetStream(here, stream, why.code(), here.newPromise());
-        connection.flush(here);
+        var _ = connection.resetStream(context, stream, errorCode.code(), context.newPromise());
+        connection.flush(context);
     }
 
-    private Future<?> lookRegularly(ChannelHandlerContext here, Runnable look) {
-        long every = Math.max(1, times.readMillis() / LOOKS);
+    private Future<?> scheduleChecks(ChannelHandlerContext context, Runnable check) {
+        long intervalMillis = Math.max(1, timeouts.readMillis() / CHECKS_PER_TIMEOUT);
         // Use a fixed delay, so that checks missed during a process pause do not run in a burst.
-        return here.executor().scheduleWithFixedDelay(look, every, every, TimeUnit.MILLISECONDS);
+        return context.executor().scheduleWithFixedDelay(check, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
     }
 
     /// The outgoing events of one stream. Bytes buffered for a client that does not read reduce the budget of the
     /// others.
     private final class EventStream {
-        private final ChannelHandlerContext here;
+        private final ChannelHandlerContext context;
         private final int stream;
-        private int pieces;
-        private int idleLooks;
-        private long leftAtLook;
-        private @Nullable Future<?> looking;
+        private int pendingChunks;
+        private int idleChecks;
+        private long writtenAtLastCheck;
+        private @Nullable Future<?> checkTimer;
 
-        EventStream(ChannelHandlerContext here, int stream) {
-            this.here = here;
+        EventStream(ChannelHandlerContext context, int stream) {
+            this.context = context;
             this.stream = stream;
         }
 
         /// Writes the data in chunks, whose completion shows whether the client is reading.
         ChannelFuture write(ByteBuf data) {
-            if (looking == null) {
-                looking = lookRegularly(here, this::look);
+            if (checkTimer == null) {
+                checkTimer = scheduleChecks(context, this::checkProgress);
             }
-            while (data.readableBytes() > PIECE_BYTES) {
-                var _ = writePiece(data.readRetainedSlice(PIECE_BYTES));
+            while (data.readableBytes() > MAX_CHUNK_BYTES) {
+                var _ = writeChunk(data.readRetainedSlice(MAX_CHUNK_BYTES));
             }
-            return writePiece(data);
+            return writeChunk(data);
         }
 
-        private ChannelFuture writePiece(ByteBuf piece) {
-            pieces++;
-            return Http2StreamWriter.this.write(here, stream, piece).addListener(_ -> gone());
+        private ChannelFuture writeChunk(ByteBuf piece) {
+            pendingChunks++;
+            return Http2StreamWriter.this.write(context, stream, piece).addListener(_ -> onChunkWritten());
         }
 
-        private void gone() {
-            idleLooks = 0;
-            piecesLeft++;
-            if (--pieces == 0) {
+        private void onChunkWritten() {
+            idleChecks = 0;
+            eventChunksWritten++;
+            if (--pendingChunks == 0) {
                 end();
             }
         }
 
         private void end() {
-            passages.remove(stream, this);
-            if (looking != null) {
-                looking.cancel(false);
+            eventStreams.remove(stream, this);
+            if (checkTimer != null) {
+                checkTimer.cancel(false);
             }
         }
 
         /// Resets the stream if it has stalled, with an error after which the client resumes its watches. If
         /// the reset cannot be written either, closes the connection, which is the only way to free the queued
         /// data.
-        private void look() {
+        private void checkProgress() {
             if (isHeldUpByOthers()) {
-                idleLooks = 0;
-            } else if (++idleLooks == LOOKS + 1) {
-                reset(here, stream, Http2Error.INTERNAL_ERROR);
-            } else if (idleLooks > 2 * LOOKS) {
+                idleChecks = 0;
+            } else if (++idleChecks == CHECKS_PER_TIMEOUT + 1) {
+                reset(context, stream, Http2Error.INTERNAL_ERROR);
+            } else if (idleChecks > 2 * CHECKS_PER_TIMEOUT) {
                 end();
-                Connections.abort(here.channel());
+                Connections.abort(context.channel());
             }
         }
 
         /// Returns whether this stream has window available and the client is reading other streams.
         private boolean isHeldUpByOthers() {
-            boolean moves = piecesLeft != leftAtLook;
-            leftAtLook = piecesLeft;
+            boolean progressed = eventChunksWritten != writtenAtLastCheck;
+            writtenAtLastCheck = eventChunksWritten;
             var own = connection.connection().stream(stream);
-            return moves && own != null && connection.encoder().flowController().windowSize(own) > 0;
+            return progressed
+                    && own != null
+                    && connection.encoder().flowController().windowSize(own) > 0;
         }
     }
 
     /// One response that is sent in chunks.
     private final class Flow implements ChunkConsumer {
-        private final ChannelHandlerContext here;
+        private final ChannelHandlerContext context;
         private final int id;
         private final Source source;
         private final MemoryBudget.Account account;
         private @Nullable ByteBuf prefix;
-        private long left;
-        private boolean making;
-        private boolean over;
-        private int looksLeft;
-        private int idleLooks;
-        private @Nullable Future<?> looking;
+        private long remainingBytes;
+        private boolean awaitingChunk;
+        private boolean finished;
+        private int checksLeft;
+        private int idleChecks;
+        private @Nullable Future<?> checkTimer;
 
-        Flow(ChannelHandlerContext here, int id, int size, Source source, MemoryBudget.Account account) {
+        Flow(ChannelHandlerContext context, int id, int size, Source source, MemoryBudget.Account account) {
             this.account = account;
-            this.here = here;
+            this.context = context;
             this.id = id;
             this.source = source;
-            this.left = size;
-            this.looksLeft = LOOKS_IN_ALL + size / BYTES_PER_LOOK;
+            this.remainingBytes = size;
+            this.checksLeft = MAX_CHECKS + size / BYTES_PER_CHECK;
             this.prefix = Unpooled.buffer(Frames.PREFIX_BYTES).writeByte(0).writeInt(size);
         }
 
         void begin() {
-            looking = lookRegularly(here, this::look);
-            goOn();
+            checkTimer = scheduleChecks(context, this::checkProgress);
+            requestNextChunk();
         }
 
         /// Requests the next chunk if there is capacity for it.
-        void goOn() {
-            if (over || making) {
+        void requestNextChunk() {
+            if (finished || awaitingChunk) {
                 return;
             }
             var stream = connection.connection().stream(id);
             if (stream == null || stream.isResetSent()) {
                 ended(id);
             } else if (!stream.isHeadersSent()) {
-                here.executor().execute(this::goOn); // grpc-java has yet to write the headers
-            } else if (pieces == 0 || connection.encoder().flowController().isWritable(stream)) {
+                context.executor().execute(this::requestNextChunk); // grpc-java has yet to write the headers
+            } else if (pendingChunks == 0
+                    || connection.encoder().flowController().isWritable(stream)) {
                 // Unread data on other streams makes every stream unwritable, so one chunk is always allowed.
                 if (producing == MAX_PRODUCING) {
                     deferred.add(this);
                     return;
                 }
                 producing++;
-                making = true;
-                pieces++;
-                idleLooks = 0;
-                source.next(room(stream), this);
+                awaitingChunk = true;
+                pendingChunks++;
+                idleChecks = 0;
+                source.next(chunkSize(stream), this);
             }
         }
 
-        private int room(Http2Stream stream) {
+        private int chunkSize(Http2Stream stream) {
             var flow = connection.encoder().flowController();
             int window = Math.min(
                     flow.windowSize(stream),
                     flow.windowSize(connection.connection().connectionStream()));
-            return Math.clamp(window, LEAST_BYTES, PIECE_BYTES);
+            return Math.clamp(window, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
         }
 
         @Override
         public void piece(byte[] piece, int length, boolean last) {
             var reservation =
-                    account.reserve(() -> here.executor().execute(() -> abort(id, Http2Error.ENHANCE_YOUR_CALM)));
+                    account.reserve(() -> context.executor().execute(() -> abort(id, Http2Error.ENHANCE_YOUR_CALM)));
             if (length > OVERSIZED_BYTES && !reservation.growTo(HeapSize.ofArray(piece.length))) {
                 none();
                 return;
             }
-            here.executor().execute(() -> {
+            context.executor().execute(() -> {
                 try {
                     write(Unpooled.wrappedBuffer(piece, 0, length), last, reservation);
                 } finally {
@@ -505,25 +508,25 @@ final class Http2StreamWriter implements DirectConnection {
 
         @Override
         public void none() {
-            here.executor().execute(() -> {
-                cutOff();
-                pieceGone(this);
+            context.executor().execute(() -> {
+                abortResponse();
+                onChunkDone(this);
                 produced();
             });
         }
 
         private void write(ByteBuf piece, boolean last, Reservation reservation) {
-            if (over) {
+            if (finished) {
                 reservation.release();
-                pieceGone(this);
+                onChunkDone(this);
                 return;
             }
-            making = false;
-            left -= piece.readableBytes();
-            if (left < 0 || last != (left == 0)) {
+            awaitingChunk = false;
+            remainingBytes -= piece.readableBytes();
+            if (remainingBytes < 0 || last != (remainingBytes == 0)) {
                 reservation.release();
-                cutOff();
-                pieceGone(this);
+                abortResponse();
+                onChunkDone(this);
                 throw new IllegalStateException("the message length differs from the declared length");
             }
             var before = prefix;
@@ -533,47 +536,47 @@ final class Http2StreamWriter implements DirectConnection {
                 flows.remove(id);
                 end();
             }
-            Http2StreamWriter.this.write(here, id, data).addListener(_ -> {
+            Http2StreamWriter.this.write(context, id, data).addListener(_ -> {
                 reservation.release();
-                pieceGone(this);
+                onChunkDone(this);
             });
-            connection.flush(here);
+            connection.flush(context);
             if (last) {
                 source.sent();
             } else {
-                goOn();
+                requestNextChunk();
             }
         }
 
         /// Aborts the response if the client has stalled or is too slow overall, because the response pins a
         /// read view of the backend or heap memory.
-        private void look() {
-            if (looksLeft-- == 0 || (++idleLooks > LOOKS && !making)) {
-                cutOff();
+        private void checkProgress() {
+            if (checksLeft-- == 0 || (++idleChecks > CHECKS_PER_TIMEOUT && !awaitingChunk)) {
+                abortResponse();
             }
-            goOn();
+            requestNextChunk();
         }
 
-        private void cutOff() {
-            if (over) {
+        private void abortResponse() {
+            if (finished) {
                 return;
             }
-            reset(here, id, Http2Error.ENHANCE_YOUR_CALM);
+            reset(context, id, Http2Error.ENHANCE_YOUR_CALM);
             ended(id);
         }
 
         void drop() {
-            if (!over) {
+            if (!finished) {
                 end();
                 source.dropped();
             }
         }
 
         private void end() {
-            over = true;
+            finished = true;
             deferred.remove(this);
-            if (looking != null) {
-                looking.cancel(false);
+            if (checkTimer != null) {
+                checkTimer.cancel(false);
             }
         }
     }

@@ -48,15 +48,15 @@ final class HttpStreamChannel extends AbstractChannel {
     private static final ChannelMetadata METADATA = new ChannelMetadata(false, 16);
 
     /// The connection-specific headers, which HTTP/2 forbids or replaces with pseudo-headers.
-    private static final Set<String> OF_CONNECTIONS =
+    private static final Set<String> CONNECTION_HEADERS =
             Set.of("connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade", "host");
 
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler connection;
     private final int id;
     private final ChannelConfig config = new DefaultChannelConfig(this);
-    private final Queue<Object> arrived = new ArrayDeque<>();
-    private boolean wanted;
+    private final Queue<Object> inbound = new ArrayDeque<>();
+    private boolean readPending;
     private boolean delivering;
     private boolean writing;
     private boolean open = true;
@@ -83,9 +83,9 @@ final class HttpStreamChannel extends AbstractChannel {
     void begin(Http2Headers headers, boolean last) throws Http2Exception {
         var request = request(headers);
         var _ = ctx.channel().eventLoop().register(this);
-        arrive(request);
+        enqueue(request);
         if (last) {
-            arrive(LastHttpContent.EMPTY_LAST_CONTENT);
+            enqueue(LastHttpContent.EMPTY_LAST_CONTENT);
         }
     }
 
@@ -100,7 +100,7 @@ final class HttpStreamChannel extends AbstractChannel {
                     HttpVersion.HTTP_1_1, HttpMethod.valueOf(method.toString()), path.toString());
             for (var header : headers) {
                 var name = header.getKey().toString();
-                if (!name.startsWith(":") && !OF_CONNECTIONS.contains(name)) {
+                if (!name.startsWith(":") && !CONNECTION_HEADERS.contains(name)) {
                     request.headers().add(name, header.getValue().toString());
                 }
             }
@@ -120,14 +120,14 @@ final class HttpStreamChannel extends AbstractChannel {
     /// on delivery.
     int data(ByteBuf data, boolean last) {
         var content = data.readRetainedSlice(data.readableBytes());
-        arrive(last ? new DefaultLastHttpContent(content) : new DefaultHttpContent(content));
+        enqueue(last ? new DefaultLastHttpContent(content) : new DefaultHttpContent(content));
         return 0;
     }
 
     /// Handles trailers, whose contents are ignored.
     void trailers(boolean last) {
         if (last) {
-            arrive(LastHttpContent.EMPTY_LAST_CONTENT);
+            enqueue(LastHttpContent.EMPTY_LAST_CONTENT);
         }
     }
 
@@ -136,12 +136,12 @@ final class HttpStreamChannel extends AbstractChannel {
         unsafe().close(voidPromise());
     }
 
-    private void arrive(Object message) {
+    private void enqueue(Object message) {
         if (!open) {
             ReferenceCountUtil.release(message);
             return;
         }
-        arrived.add(message);
+        inbound.add(message);
         deliver();
     }
 
@@ -150,14 +150,14 @@ final class HttpStreamChannel extends AbstractChannel {
             return;
         }
         delivering = true;
-        while (wanted && open) {
-            var message = arrived.poll();
+        while (readPending && open) {
+            var message = inbound.poll();
             if (message == null) {
                 break;
             }
-            wanted = false;
+            readPending = false;
             if (message instanceof HttpContent content) {
-                giveBack(content.content().readableBytes());
+                consumeBytes(content.content().readableBytes());
             }
             pipeline().fireChannelRead(message);
             pipeline().fireChannelReadComplete();
@@ -165,7 +165,7 @@ final class HttpStreamChannel extends AbstractChannel {
         delivering = false;
     }
 
-    private void giveBack(int bytes) {
+    private void consumeBytes(int bytes) {
         var stream = connection.connection().stream(id);
         try {
             if (bytes > 0
@@ -182,7 +182,7 @@ final class HttpStreamChannel extends AbstractChannel {
 
     @Override
     protected void doBeginRead() {
-        wanted = true;
+        readPending = true;
         deliver();
     }
 
@@ -249,7 +249,7 @@ final class HttpStreamChannel extends AbstractChannel {
         headers.status(head.status().codeAsText());
         for (var header : head.headers()) {
             var name = header.getKey().toLowerCase(Locale.ROOT);
-            if (!OF_CONNECTIONS.contains(name)) {
+            if (!CONNECTION_HEADERS.contains(name)) {
                 headers.add(name, header.getValue());
             }
         }
@@ -259,8 +259,8 @@ final class HttpStreamChannel extends AbstractChannel {
     @Override
     protected void doClose() {
         open = false;
-        arrived.forEach(ReferenceCountUtil::release);
-        arrived.clear();
+        inbound.forEach(ReferenceCountUtil::release);
+        inbound.clear();
         var stream = connection.connection().stream(id);
         // A stream that closed normally may still be registered, and must not be reset.
         if (stream != null

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the connection's event loop.
 final class RequestAdmission {
     /// The heap overhead of one DATA frame in grpc-java.
-    private static final long FRAME_BYTES = 128;
+    private static final long FRAME_OVERHEAD_BYTES = 128;
 
     /// The number of bytes that a streaming call may buffer without a reservation, so that lease renewals are never
     /// refused.
@@ -130,7 +130,7 @@ final class RequestAdmission {
     @Nullable
     Reservation reservation(int stream) {
         var call = calls.get(stream);
-        return call == null || call.kind == CallKind.STREAMING ? null : call.own;
+        return call == null || call.kind == CallKind.STREAMING ? null : call.callReservation;
     }
 
     void closed(int stream) {
@@ -177,7 +177,7 @@ final class RequestAdmission {
                 reset(id, Http2Error.NO_ERROR);
             }
         }
-        if (draining.size() > MAX_DRAINING && isAnswered(draining.getFirst())) {
+        if (draining.size() > MAX_DRAINING && hasResponded(draining.getFirst())) {
             reset(draining.removeFirst(), Http2Error.NO_ERROR);
         }
         if (!flushing) {
@@ -189,7 +189,7 @@ final class RequestAdmission {
         }
     }
 
-    private boolean isAnswered(int id) {
+    private boolean hasResponded(int id) {
         var stream = connection.connection().stream(id);
         return stream == null || stream.isHeadersSent();
     }
@@ -209,9 +209,9 @@ final class RequestAdmission {
         private final long baseBytes;
 
         /// Covers the call itself, and its request if it has a single one.
-        private final Reservation own;
+        private final Reservation callReservation;
 
-        /// Covers the data that grpc-java buffers; the same as `own` unless the call is streaming.
+        /// Covers the data that grpc-java buffers; the same as `callReservation` unless the call is streaming.
         private final Reservation messages;
 
         private long bufferedBytes;
@@ -230,19 +230,19 @@ final class RequestAdmission {
                         + header.getValue().length();
             }
             this.baseBytes = bytes;
-            this.own = (kind == CallKind.SHORT ? requests : streams).reserve(this::evicted);
-            this.messages = kind == CallKind.STREAMING ? requests.reserve(this::evicted) : own;
+            this.callReservation = (kind == CallKind.SHORT ? requests : streams).reserve(this::evicted);
+            this.messages = kind == CallKind.STREAMING ? requests.reserve(this::evicted) : callReservation;
         }
 
         boolean open(boolean endStream) {
             boolean waitsIndefinitely = kind == CallKind.STREAMING || (kind == CallKind.LONG_LIVED && endStream);
-            return (!waitsIndefinitely || own.pin()) && own.growTo(baseBytes);
+            return (!waitsIndefinitely || callReservation.pin()) && callReservation.growTo(baseBytes);
         }
 
         boolean receive(ByteBuf data, boolean endStream) {
             int length = data.readableBytes();
             boolean first = bufferedBytes == 0;
-            bufferedBytes += FRAME_BYTES + length;
+            bufferedBytes += FRAME_OVERHEAD_BYTES + length;
             messages.received(length);
             if (kind == CallKind.STREAMING) {
                 return messages.growTo(bufferedBytes - FREE_STREAM_BYTES);
@@ -254,11 +254,12 @@ final class RequestAdmission {
                 // A frame holds up to 16 KiB, and its heap overhead is less than 1/64 of that.
                 needed = Math.max(needed, budget.advance(HeapSize.ofArray(announced) + announced / 64));
             }
-            return own.growTo(baseBytes + needed) && (kind == CallKind.SHORT || !endStream || own.pin());
+            return callReservation.growTo(baseBytes + needed)
+                    && (kind == CallKind.SHORT || !endStream || callReservation.pin());
         }
 
         void consumed(int length) {
-            bufferedBytes -= FRAME_BYTES + length;
+            bufferedBytes -= FRAME_OVERHEAD_BYTES + length;
             messages.shrinkTo(Math.max(0, bufferedBytes - FREE_STREAM_BYTES));
         }
 
@@ -267,7 +268,7 @@ final class RequestAdmission {
         }
 
         void close() {
-            own.close();
+            callReservation.close();
             if (kind == CallKind.STREAMING) {
                 messages.close();
             }

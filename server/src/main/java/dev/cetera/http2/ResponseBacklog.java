@@ -13,23 +13,24 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Confined to the connection's event loop, except for [#changed].
 final class ResponseBacklog {
     /// The unsent bytes of one connection at which its calls are queued. The lower limit below applies once the
-    /// total of all connections reaches [#MANY_UNSENT].
-    private static final long MOST_UNSENT = 4 << 20;
+    /// total of all connections reaches [#TOTAL_UNSENT_THRESHOLD].
+    private static final long MAX_UNSENT_BYTES = 4 << 20;
 
-    private static final long FEW_UNSENT = 64 * 1024;
+    private static final long UNSENT_ALLOWANCE_BYTES = 64 * 1024;
 
     /// The bytes of queued calls on one connection above which further calls are refused. It allows several
     /// thousand small calls, so that a busy client that does read is not affected.
-    private static final long MOST_WAITING = 16 << 20;
+    private static final long MAX_QUEUED_BYTES = 16 << 20;
 
-    /// The limit on queued bytes once the total of all connections reaches [#MANY_UNSENT].
-    private static final long FEW_WAITING = 1 << 20;
+    /// The limit on queued bytes once the total of all connections reaches [#TOTAL_UNSENT_THRESHOLD].
+    private static final long REDUCED_MAX_QUEUED_BYTES = 1 << 20;
 
     /// The overhead of a queued call, in addition to its request.
     private static final long CALL_BYTES = 1024;
 
     /// The total for all connections at which the lower limits apply: a quarter of Netty's direct memory limit.
-    private static final long MANY_UNSENT = Math.max(MOST_UNSENT, PlatformDependent.maxDirectMemory() / 4);
+    private static final long TOTAL_UNSENT_THRESHOLD =
+            Math.max(MAX_UNSENT_BYTES, PlatformDependent.maxDirectMemory() / 4);
 
     private final AtomicLong allUnsent;
     private final AtomicLong unsent = new AtomicLong();
@@ -46,26 +47,27 @@ final class ResponseBacklog {
         this.allUnsent = allUnsent;
     }
 
-    /// Adjusts the number of unsent bytes. After a decrease, the caller must call [#goOn].
+    /// Adjusts the number of unsent bytes. After a decrease, the caller must call [#drain].
     void changed(int change) {
         long now = unsent.addAndGet(change);
         // Only bytes above the per-connection allowance are added to the total. Most responses are sent immediately,
         // and counting them would make all event loops contend on one counter.
-        long more = Math.max(0, now - FEW_UNSENT) - Math.max(0, now - change - FEW_UNSENT);
-        if (more != 0) {
-            allUnsent.addAndGet(more);
+        long delta = Math.max(0, now - UNSENT_ALLOWANCE_BYTES) - Math.max(0, now - change - UNSENT_ALLOWANCE_BYTES);
+        if (delta != 0) {
+            allUnsent.addAndGet(delta);
         }
     }
 
     /// Returns whether the unsent bytes are far above the level at which calls are queued, and this connection
     /// contributes to that.
     boolean isOverloaded() {
-        return unsent.get() >= FEW_UNSENT && allUnsent.get() > MANY_UNSENT + MANY_UNSENT / 2;
+        return unsent.get() >= UNSENT_ALLOWANCE_BYTES
+                && allUnsent.get() > TOTAL_UNSENT_THRESHOLD + TOTAL_UNSENT_THRESHOLD / 2;
     }
 
     /// Starts queued calls while there is capacity.
-    void goOn() {
-        while (!waiting.isEmpty() && hasRoom()) {
+    void drain() {
+        while (!waiting.isEmpty() && hasCapacity()) {
             var next = waiting.remove();
             waitingBytes -= next.bytes();
             allUnsent.addAndGet(-next.bytes());
@@ -75,19 +77,19 @@ final class ResponseBacklog {
 
     /// Starts a call, or queues it if there is no capacity.
     void add(ChunkedResponseSink.ScheduledCall call) {
-        if (waiting.isEmpty() && hasRoom()) {
+        if (waiting.isEmpty() && hasCapacity()) {
             call.begin();
         } else {
-            makeWait(call);
+            enqueue(call);
         }
     }
 
     /// Queues a call, or refuses it if the queue is full. Queued requests use memory as responses do, and count
     /// toward the total of all connections. An empty queue accepts a call of any size.
-    private void makeWait(ChunkedResponseSink.ScheduledCall call) {
+    private void enqueue(ChunkedResponseSink.ScheduledCall call) {
         long bytes = CALL_BYTES + call.bytes();
-        long most = allUnsent.get() < MANY_UNSENT ? MOST_WAITING : FEW_WAITING;
-        if (!waiting.isEmpty() && waitingBytes + bytes > most) {
+        long limit = allUnsent.get() < TOTAL_UNSENT_THRESHOLD ? MAX_QUEUED_BYTES : REDUCED_MAX_QUEUED_BYTES;
+        if (!waiting.isEmpty() && waitingBytes + bytes > limit) {
             call.refuse();
             return;
         }
@@ -98,8 +100,9 @@ final class ResponseBacklog {
 
     /// Returns whether a call may start. This is always true for a connection with no unsent bytes, so queued calls
     /// cannot starve.
-    private boolean hasRoom() {
-        long here = unsent.get();
-        return here < FEW_UNSENT || (here < MOST_UNSENT && allUnsent.get() < MANY_UNSENT);
+    private boolean hasCapacity() {
+        long connectionBytes = unsent.get();
+        return connectionBytes < UNSENT_ALLOWANCE_BYTES
+                || (connectionBytes < MAX_UNSENT_BYTES && allUnsent.get() < TOTAL_UNSENT_THRESHOLD);
     }
 }

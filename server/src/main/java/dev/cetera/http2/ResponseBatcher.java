@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 ///
 /// Thread-safe; [#of] must be called on the event loop's thread.
 final class ResponseBatcher {
-    private static final FastThreadLocal<ResponseBatcher> OF_THREAD = new FastThreadLocal<>();
+    private static final FastThreadLocal<ResponseBatcher> CURRENT = new FastThreadLocal<>();
 
     private final EventExecutor loop;
     private final Queue<Runnable> ready = new ConcurrentLinkedQueue<>();
@@ -23,17 +23,17 @@ final class ResponseBatcher {
     }
 
     static ResponseBatcher of(EventExecutor loop) {
-        var there = OF_THREAD.getIfExists();
-        if (there == null || !there.loop.equals(loop)) {
-            there = new ResponseBatcher(loop);
-            OF_THREAD.set(there);
+        var batcher = CURRENT.getIfExists();
+        if (batcher == null || !batcher.loop.equals(loop)) {
+            batcher = new ResponseBatcher(loop);
+            CURRENT.set(batcher);
         }
-        return there;
+        return batcher;
     }
 
     /// Runs a send task on the event loop when the caller's batch ends. Tasks from one thread run in order.
-    void add(Runnable sending) {
-        ready.add(sending);
+    void add(Runnable task) {
+        ready.add(task);
         if (Thread.currentThread() instanceof BatchScope batchScope) {
             batchScope.atItsEnd(handOver);
         } else {

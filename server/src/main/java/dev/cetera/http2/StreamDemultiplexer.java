@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Cleartext HTTP/2 serves gRPC only. Confined to the connection's event loop.
 public final class StreamDemultiplexer extends Http2FrameListenerDecorator implements Http2StreamWriter.Calls {
     /// The maximum number of concurrent plain HTTP requests on one connection. It does not apply to gRPC calls.
-    private static final int MAX_PAGES = 100;
+    private static final int MAX_HTTP_STREAMS = 100;
 
     /// The maximum number of SETTINGS frames per connection. Clients send one at the start, and some send more as
     /// they estimate the bandwidth.
@@ -43,7 +43,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private final @Nullable SSLSession session;
     private final Http2StreamWriter http2StreamWriter;
     private final Attributes attributes;
-    private final IntObjectMap<HttpStreamChannel> pages = new IntObjectHashMap<>();
+    private final IntObjectMap<HttpStreamChannel> httpStreams = new IntObjectHashMap<>();
     private final ConnectionDeadline settings;
     private final Serves serves;
     private final PingPolicy pings;
@@ -79,9 +79,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             @Override
             public void onStreamClosed(Http2Stream stream) {
                 deadlines.remove(stream.id());
-                var page = pages.remove(stream.id());
-                if (page != null) {
-                    page.ended();
+                var httpStream = httpStreams.remove(stream.id());
+                if (httpStream != null) {
+                    httpStream.ended();
                 }
                 http2StreamWriter.ended(stream.id());
                 if (direct != null) {
@@ -140,40 +140,40 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             admission = new RequestAdmission(ctx, connection, this, lines.memory());
             ConnectionLimit.asked(ctx.channel());
         }
-        var begun = pages.get(streamId);
-        if (begun != null) {
-            begun.trailers(endStream);
+        var existing = httpStreams.get(streamId);
+        if (existing != null) {
+            existing.trailers(endStream);
         } else if (isExpired(streamId)) {
             return; // trailers of an expired call
         } else if (session == null || serves == Serves.GRPC || (serves == Serves.BOTH && isGrpc(headers))) {
             if (admission != null && !admission.admit(streamId, headers, endStream)) {
                 return;
             }
-            leaveToGrpc(ctx, streamId);
-            if (endStream || !direct.take(streamId, headers)) {
-                tellGrpc(ctx, streamId, headers, endStream);
+            fallBackToGrpc(ctx, streamId);
+            if (endStream || !direct.claim(streamId, headers)) {
+                delegateToGrpc(ctx, streamId, headers, endStream);
             }
-        } else if (pages.size() >= MAX_PAGES) {
+        } else if (httpStreams.size() >= MAX_HTTP_STREAMS) {
             throw Http2Exception.streamError(streamId, Http2Error.REFUSED_STREAM, "too many concurrent requests");
         } else {
             var handlers = HttpPipeline.behindTheCodec(
                     lines.pages(), lines.front().get(), lines.times().requestMillis());
-            var page = new HttpStreamChannel(ctx, connection, streamId, session, handlers);
-            pages.put(streamId, page);
-            page.begin(headers, endStream);
+            var httpStream = new HttpStreamChannel(ctx, connection, streamId, session, handlers);
+            httpStreams.put(streamId, httpStream);
+            httpStream.begin(headers, endStream);
         }
     }
 
     /// Hands a stream over to grpc-java if the fast path had claimed it but cannot serve it.
-    private void leaveToGrpc(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
-        var headers = direct == null ? null : direct.giveUp(streamId);
+    private void fallBackToGrpc(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
+        var headers = direct == null ? null : direct.unclaim(streamId);
         if (headers != null) {
-            tellGrpc(ctx, streamId, headers, false);
+            delegateToGrpc(ctx, streamId, headers, false);
         }
     }
 
     /// Passes the headers to grpc-java, without priority and padding, which it ignores.
-    private void tellGrpc(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream)
+    private void delegateToGrpc(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream)
             throws Http2Exception {
         long timeoutNanos = GrpcRequestHeaders.timeoutNanos(headers);
         if (timeoutNanos != GrpcRequestHeaders.NO_TIMEOUT) {
@@ -218,11 +218,11 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         if (!endOfStream && !data.isReadable()) {
             return padding; // grpc-java's deframer can fail on an empty buffer
         }
-        var page = pages.get(streamId);
-        if (page != null) {
-            return page.data(data, endOfStream) + padding;
+        var httpStream = httpStreams.get(streamId);
+        if (httpStream != null) {
+            return httpStream.data(data, endOfStream) + padding;
         }
-        leaveToGrpc(ctx, streamId);
+        fallBackToGrpc(ctx, streamId);
         if (isExpired(streamId)) {
             return data.readableBytes() + padding;
         }
@@ -241,9 +241,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
 
     @Override
     public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long errorCode) throws Http2Exception {
-        var page = pages.remove(streamId);
-        if (page != null) {
-            page.ended();
+        var httpStream = httpStreams.remove(streamId);
+        if (httpStream != null) {
+            httpStream.ended();
         }
         super.onRstStreamRead(ctx, streamId, errorCode);
     }

@@ -71,10 +71,10 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
     /// after a few thousand.
     @Override
     public void onError(ChannelHandlerContext ctx, boolean outbound, Throwable cause) {
-        boolean isLeftOver = outbound
-                && cause instanceof Http2Exception.StreamException lost
-                && lost.error() == Http2Error.STREAM_CLOSED;
-        if (!isLeftOver) {
+        boolean isStaleWrite = outbound
+                && cause instanceof Http2Exception.StreamException streamError
+                && streamError.error() == Http2Error.STREAM_CLOSED;
+        if (!isStaleWrite) {
             handler.onError(ctx, outbound, cause);
         }
     }

@@ -67,13 +67,13 @@ public final class Histogram {
     ///
     /// @param labels the formatted labels with a trailing comma, such as `a="b",`; may be empty
     void write(StringBuilder out, String name, String labels) {
-        long running = 0;
+        long cumulative = 0;
         for (int i = 0; i < bounds.length; i++) {
-            running += buckets[i].sum();
-            bucket(out, name, labels, Registry.number(bounds[i]), running);
+            cumulative += buckets[i].sum();
+            bucket(out, name, labels, Registry.number(bounds[i]), cumulative);
         }
-        running += buckets[bounds.length].sum();
-        bucket(out, name, labels, "+Inf", running);
+        cumulative += buckets[bounds.length].sum();
+        bucket(out, name, labels, "+Inf", cumulative);
         var braces = labels.isEmpty() ? "" : "{" + labels.substring(0, labels.length() - 1) + "}";
         out.append(name).append("_sum").append(braces).append(' ');
         out.append(Registry.number(sumNanos.sum() * unitsPerNano)).append('\n');
@@ -81,7 +81,7 @@ public final class Histogram {
                 .append("_count")
                 .append(braces)
                 .append(' ')
-                .append(running)
+                .append(cumulative)
                 .append('\n');
     }
 

@@ -76,8 +76,8 @@ public final class PeerMetrics {
         if (known != null) {
             return known;
         }
-        boolean room = member != 0 && sending.size() < MAX_MEMBERS;
-        return sending.computeIfAbsent(room ? member : 0, id -> new Sending(registry, label(id)));
+        boolean hasOwnLabel = member != 0 && sending.size() < MAX_MEMBERS;
+        return sending.computeIfAbsent(hasOwnLabel ? member : 0, id -> new Sending(registry, label(id)));
     }
 
     private Receiving from(long member) {
@@ -85,8 +85,8 @@ public final class PeerMetrics {
         if (known != null) {
             return known;
         }
-        boolean room = member != 0 && receiving.size() < MAX_MEMBERS;
-        return receiving.computeIfAbsent(room ? member : 0, id -> new Receiving(registry, label(id)));
+        boolean hasOwnLabel = member != 0 && receiving.size() < MAX_MEMBERS;
+        return receiving.computeIfAbsent(hasOwnLabel ? member : 0, id -> new Receiving(registry, label(id)));
     }
 
     private static String label(long member) {
@@ -135,14 +135,14 @@ public final class PeerMetrics {
         private final Counter successes;
         private final Counter failures;
         private final Histogram durations;
-        private final AtomicLong underWay = new AtomicLong();
+        private final AtomicLong inFlight = new AtomicLong();
 
         Snapshots(Registry registry, String verb, String label, String member) {
             var family = "etcd_network_snapshot_" + verb;
             successes = registry.counter(family + "_success", "Snapshots that went through.", label, member);
             failures = registry.counter(family + "_failures", "Snapshots that did not.", label, member);
             registry.gauge(family + "_inflights_total", "Snapshots under way.", label, member)
-                    .follow(underWay::get);
+                    .follow(inFlight::get);
             durations = registry.histogram(
                     family + "_total_duration_seconds",
                     "Durations of snapshots that went through.",
@@ -152,17 +152,17 @@ public final class PeerMetrics {
         }
 
         void began() {
-            underWay.incrementAndGet();
+            inFlight.incrementAndGet();
         }
 
         void succeeded(long nanos) {
-            underWay.decrementAndGet();
+            inFlight.decrementAndGet();
             successes.increment();
             durations.observeNanos(nanos);
         }
 
         void failed() {
-            underWay.decrementAndGet();
+            inFlight.decrementAndGet();
             failures.increment();
         }
     }

@@ -14,7 +14,7 @@ final class ProcessMetrics {
     private ProcessMetrics() {}
 
     static void register(Registry registry) {
-        registerAsGo(registry);
+        registerGoEquivalents(registry);
         var runtime = ManagementFactory.getRuntimeMXBean();
         var heap = ManagementFactory.getMemoryMXBean();
         var threads = ManagementFactory.getThreadMXBean();
@@ -51,7 +51,7 @@ final class ProcessMetrics {
     }
 
     /// Registers the Go runtime metrics that dashboards query, where the JVM has an equivalent.
-    private static void registerAsGo(Registry registry) {
+    private static void registerGoEquivalents(Registry registry) {
         var memory = ManagementFactory.getMemoryMXBean();
         var threads = ManagementFactory.getThreadMXBean();
         registry.gauge("go_info", "The runtime, as a label.", "version", "java" + Runtime.version())

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// @param <A> the response type
 final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     /// The chunk size of a large range response.
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
 
     private final MethodDescriptor<Q, A> method;
     private final @Nullable HandlerRegistry services;
@@ -43,15 +43,15 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
     // State confined to the client's context
     private ClientCall.Listener<A> listener = new ClientCall.Listener<>() {};
-    private final Queue<byte[]> answers = new ArrayDeque<>();
-    private int wanted;
+    private final Queue<byte[]> responseQueue = new ArrayDeque<>();
+    private int requestedResponses;
     private @Nullable Status status;
     private Metadata trailers = new Metadata();
-    private boolean told;
+    private boolean closeDelivered;
     /// The source of a large range response, which is produced as the client consumes it.
-    private ChunkedResponseSink.@Nullable Source pieces;
+    private ChunkedResponseSink.@Nullable Source chunkSource;
     /// Whether a chunk is being produced.
-    private boolean making;
+    private boolean awaitingChunk;
 
     InProcessCall(
             MethodDescriptor<Q, A> method,
@@ -86,10 +86,10 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             begin(definition, all);
             return;
         }
-        var why = services == null
+        var error = services == null
                 ? Refusal.STOPPED.status()
                 : Status.UNIMPLEMENTED.withDescription("Method not found: " + method.getFullMethodName());
-        end(why, new Metadata());
+        end(error, new Metadata());
     }
 
     private <R, S> void begin(ServerMethodDefinition<R, S> definition, Metadata headers) {
@@ -101,12 +101,12 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     @Override
     public void request(int messages) {
         toCaller.execute(() -> {
-            wanted = sum(wanted, messages);
+            requestedResponses = saturatedAdd(requestedResponses, messages);
             deliver();
         });
         var from = serverSide;
         if (from != null) {
-            from.wants(messages);
+            from.onResponsesRequested(messages);
         }
     }
 
@@ -135,7 +135,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             to.cancel();
         }
         toCaller.execute(() -> {
-            answers.clear();
+            responseQueue.clear();
             drop();
         });
         end(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
@@ -150,27 +150,27 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     // Methods in the client's context
 
     private void deliver() {
-        while (wanted > 0 && !answers.isEmpty()) {
-            wanted--;
-            listener.onMessage(method.parseResponse(new ByteArrayMessage(answers.remove())));
+        while (requestedResponses > 0 && !responseQueue.isEmpty()) {
+            requestedResponses--;
+            listener.onMessage(method.parseResponse(new ByteArrayMessage(responseQueue.remove())));
         }
-        if (wanted > 0 && pieces != null && !making) {
-            making = true;
-            pieces.next(PIECE_BYTES, new ChunkReceiver());
+        if (requestedResponses > 0 && chunkSource != null && !awaitingChunk) {
+            awaitingChunk = true;
+            chunkSource.next(CHUNK_BYTES, new ChunkReceiver());
         }
         var end = status;
-        if (end != null && answers.isEmpty() && !told) {
-            told = true;
+        if (end != null && responseQueue.isEmpty() && !closeDelivered) {
+            closeDelivered = true;
             listener.onClose(end, trailers);
         }
     }
 
-    private void end(Status why, Metadata with) {
+    private void end(Status endStatus, Metadata with) {
         toCaller.execute(() -> {
             if (status == null) {
-                status = why;
+                status = endStatus;
                 trailers = with;
-                if (!why.isOk()) {
+                if (!endStatus.isOk()) {
                     drop();
                 }
             }
@@ -179,8 +179,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     }
 
     private void drop() {
-        var unread = pieces;
-        pieces = null;
+        var unread = chunkSource;
+        chunkSource = null;
         if (unread != null) {
             unread.dropped();
         }
@@ -191,14 +191,14 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         @Override
         public void piece(byte[] piece, int length, boolean last) {
             toCaller.execute(() -> {
-                making = false;
-                var from = pieces;
+                awaitingChunk = false;
+                var from = chunkSource;
                 if (from == null) {
                     return; // the response was dropped in the meantime
                 }
-                answers.add(Arrays.copyOf(piece, length));
+                responseQueue.add(Arrays.copyOf(piece, length));
                 if (last) {
-                    pieces = null;
+                    chunkSource = null;
                     from.sent();
                 }
                 deliver();
@@ -225,7 +225,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         @Override
         public void send(int stream, int size, Source source) {
             toCaller.execute(() -> {
-                pieces = source;
+                chunkSource = source;
                 if (status == null) {
                     deliver();
                 } else {
@@ -244,8 +244,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    private static int sum(int there, int more) {
-        return there > Integer.MAX_VALUE - more ? Integer.MAX_VALUE : there + more;
+    private static int saturatedAdd(int current, int more) {
+        return current > Integer.MAX_VALUE - more ? Integer.MAX_VALUE : current + more;
     }
 
     private static byte[] bytes(InputStream message) {
@@ -266,14 +266,14 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     /// @param <R> the request type that the service receives
     /// @param <S> the response type that the service sends
     private final class ServerSide<R, S> extends ServerCall<R, S> {
-        private final MethodDescriptor<R, S> own;
-        private final Attributes known;
+        private final MethodDescriptor<R, S> serverMethod;
+        private final Attributes callAttributes;
         /// The number of requests that have not been delivered to the service.
         final AtomicInteger waiting = new AtomicInteger();
         /// The number of responses that the client has requested but not been sent; negative if it was sent
         /// more. The call is ready only while this is positive, because responses queued here may be large and
         /// count against no budget.
-        private final AtomicLong due = new AtomicLong();
+        private final AtomicLong demand = new AtomicLong();
 
         private volatile boolean cancelled;
         private volatile boolean closed;
@@ -281,14 +281,14 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         // State confined to the service's context
         private ServerCall.Listener<R> target = new ServerCall.Listener<>() {};
         private final Queue<byte[]> requests = new ArrayDeque<>();
-        private int asked;
-        private boolean noMore;
-        private boolean noMoreTold;
-        private boolean over;
+        private int requestedMessages;
+        private boolean halfClosed;
+        private boolean halfCloseDelivered;
+        private boolean finished;
 
-        ServerSide(MethodDescriptor<R, S> own) {
-            this.own = own;
-            this.known = InProcessChannel.BYTES.equals(method.getResponseMarshaller())
+        ServerSide(MethodDescriptor<R, S> serverMethod) {
+            this.serverMethod = serverMethod;
+            this.callAttributes = InProcessChannel.BYTES.equals(method.getResponseMarshaller())
                     ? attributes.toBuilder()
                             .set(ChunkedResponseSink.KEY, new ChunkedSink())
                             .build()
@@ -301,34 +301,34 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         void receive(byte[] request) {
             requests.add(request);
-            feed();
+            deliverRequests();
         }
 
         void receiveEnd() {
-            noMore = true;
-            feed();
+            halfClosed = true;
+            deliverRequests();
         }
 
-        private void feed() {
-            while (!over && asked > 0 && !requests.isEmpty()) {
-                asked--;
-                target.onMessage(own.parseRequest(new ByteArrayMessage(requests.remove())));
+        private void deliverRequests() {
+            while (!finished && requestedMessages > 0 && !requests.isEmpty()) {
+                requestedMessages--;
+                target.onMessage(serverMethod.parseRequest(new ByteArrayMessage(requests.remove())));
                 if (waiting.decrementAndGet() == 0) {
                     toCaller.execute(() -> listener.onReady());
                 }
             }
-            if (!over && noMore && requests.isEmpty() && !noMoreTold) {
-                noMoreTold = true;
+            if (!finished && halfClosed && requests.isEmpty() && !halfCloseDelivered) {
+                halfCloseDelivered = true;
                 target.onHalfClose();
             }
         }
 
         /// Records that the client has requested more responses.
-        void wants(int answers) {
-            long before = due.getAndAdd(answers);
-            if (before <= 0 && before + answers > 0) {
+        void onResponsesRequested(int count) {
+            long before = demand.getAndAdd(count);
+            if (before <= 0 && before + count > 0) {
                 toService.execute(() -> {
-                    if (!over) {
+                    if (!finished) {
                         target.onReady();
                     }
                 });
@@ -341,8 +341,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             }
             cancelled = true;
             toService.execute(() -> {
-                if (!over) {
-                    over = true;
+                if (!finished) {
+                    finished = true;
                     requests.clear();
                     target.onCancel();
                 }
@@ -354,8 +354,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         @Override
         public void request(int messages) {
             toService.execute(() -> {
-                asked = sum(asked, messages);
-                feed();
+                requestedMessages = saturatedAdd(requestedMessages, messages);
+                deliverRequests();
             });
         }
 
@@ -373,11 +373,11 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             if (cancelled) {
                 return;
             }
-            var bytes = bytes(own.streamResponse(message));
-            due.decrementAndGet();
+            var bytes = bytes(serverMethod.streamResponse(message));
+            demand.decrementAndGet();
             toCaller.execute(() -> {
                 if (status == null) {
-                    answers.add(bytes);
+                    responseQueue.add(bytes);
                     deliver();
                 }
             });
@@ -388,8 +388,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             closed = true;
             InProcessCall.this.end(end, with);
             toService.execute(() -> {
-                if (!over) {
-                    over = true;
+                if (!finished) {
+                    finished = true;
                     requests.clear();
                     target.onComplete();
                 }
@@ -398,7 +398,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         @Override
         public boolean isReady() {
-            return !cancelled && !closed && due.get() > 0;
+            return !cancelled && !closed && demand.get() > 0;
         }
 
         @Override
@@ -408,12 +408,12 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         @Override
         public MethodDescriptor<R, S> getMethodDescriptor() {
-            return own;
+            return serverMethod;
         }
 
         @Override
         public Attributes getAttributes() {
-            return known;
+            return callAttributes;
         }
 
         @Override

@@ -51,7 +51,7 @@ public final class InProcessChannel {
     /// @param attributes the attributes of the original call, which include its client certificate
     public Channel as(Metadata identity, Attributes attributes) {
         // These calls run on any thread, and must not use the original call's sink or reservation.
-        var known = attributes.toBuilder()
+        var inherited = attributes.toBuilder()
                 .discard(ChunkedResponseSink.KEY)
                 .discard(CallMemory.ATTRIBUTE)
                 .build();
@@ -60,8 +60,8 @@ public final class InProcessChannel {
             public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
                 var reservation = options.getOption(CallMemory.OPTION);
                 var all = reservation == null
-                        ? known
-                        : known.toBuilder()
+                        ? inherited
+                        : inherited.toBuilder()
                                 .set(CallMemory.ATTRIBUTE, reservation)
                                 .build();
                 return new InProcessCall<>(method, services, identity, all);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// change of permissions makes them stale. A token whose claims have another shape is invalid. Thread-safe.
 public final class JwtTokenProvider implements TokenProvider {
     /// The limit up to which a JSON number represents every integer exactly.
-    private static final double MOST = 1L << 53;
+    private static final double MAX_EXACT_INTEGER = 1L << 53;
 
     /// The maximum token length. Valid tokens are far shorter, so longer ones are rejected without parsing.
     private static final int MAX_LENGTH = 16 << 10;
@@ -63,7 +63,7 @@ public final class JwtTokenProvider implements TokenProvider {
                 return null;
             }
             var payload = jwt.getPayload().toJSONObject();
-            return payload == null || !isOfNow(payload) ? null : claim(payload);
+            return payload == null || !isCurrentlyValid(payload) ? null : claim(payload);
         } catch (ParseException | JOSEException | RuntimeException _) {
             return null; // any failure means that the token is invalid
         }
@@ -72,7 +72,7 @@ public final class JwtTokenProvider implements TokenProvider {
     private static @Nullable Claim claim(Map<String, Object> payload) {
         if (payload.get("username") instanceof String user && payload.get("revision") instanceof Number number) {
             double revision = number.doubleValue();
-            return revision >= 0 && revision <= MOST && revision == Math.rint(revision)
+            return revision >= 0 && revision <= MAX_EXACT_INTEGER && revision == Math.rint(revision)
                     ? new Claim(user, (long) revision)
                     : null;
         }
@@ -81,7 +81,7 @@ public final class JwtTokenProvider implements TokenProvider {
 
     /// Checks `exp` and `nbf` in whole seconds and inclusively, as etcd does. `exp` is truncated to a second, and a
     /// token with a TTL of one second must not expire immediately.
-    private boolean isOfNow(Map<String, Object> payload) {
+    private boolean isCurrentlyValid(Map<String, Object> payload) {
         long now = clock.instant().getEpochSecond();
         return (!payload.containsKey("exp") || (payload.get("exp") instanceof Number end && now <= end.longValue()))
                 && (!payload.containsKey("nbf")

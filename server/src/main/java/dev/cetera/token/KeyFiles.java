@@ -44,7 +44,7 @@ final class KeyFiles {
                     CertificateFactory.getInstance("X.509")
                             .generateCertificate(new ByteArrayInputStream(block.bytes()))
                             .getPublicKey();
-                case "PUBLIC KEY" -> parsed(block.bytes());
+                case "PUBLIC KEY" -> parsePublic(block.bytes());
                 default -> throw new GeneralSecurityException("unexpected PEM block " + block.name());
             };
         } catch (GeneralSecurityException unreadable) {
@@ -119,7 +119,7 @@ final class KeyFiles {
     }
 
     /// Parses a public key by trying each algorithm, because the JDK needs the algorithm in advance.
-    private static PublicKey parsed(byte[] der) throws GeneralSecurityException {
+    private static PublicKey parsePublic(byte[] der) throws GeneralSecurityException {
         GeneralSecurityException last = new GeneralSecurityException("unknown key algorithm");
         for (var kind : List.of("RSA", "EC", "Ed25519")) {
             try {

@@ -103,7 +103,7 @@ public final class TokenOptions {
         }
         var tokens = new JwtTokenProvider(
                 method, signatures.signer(), signatures.verifier(), ttlSeconds(options), InstantSource.system());
-        requireReadable(tokens);
+        verifyKeys(tokens);
         return tokens;
     }
 
@@ -159,7 +159,7 @@ public final class TokenOptions {
 
     /// Issues and verifies a test token, so that an unusable or mismatched key fails at startup and not at the
     /// first login.
-    private static void requireReadable(JwtTokenProvider tokens) throws IOException {
+    private static void verifyKeys(JwtTokenProvider tokens) throws IOException {
         TokenProvider.NewToken issued;
         try {
             issued = tokens.issue("root", 1);

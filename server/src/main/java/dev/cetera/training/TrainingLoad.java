@@ -31,7 +31,7 @@ import java.util.concurrent.TimeUnit;
 /// later guide compilation. It runs in a separate process, because otherwise the client's paths through the same
 /// libraries would be recorded too.
 final class TrainingLoad {
-    private static final long NANOS = TimeUnit.SECONDS.toNanos(6);
+    private static final long DURATION_NANOS = TimeUnit.SECONDS.toNanos(6);
     private static final int CLIENTS = 50;
     private static final int KEYS = 1_000;
     private static final int LIST_KEYS = 50;
@@ -53,7 +53,7 @@ final class TrainingLoad {
         for (var channel : channels) {
             exercise(KVGrpc.newBlockingStub(channel).withWaitForReady(), new SplittableRandom());
         }
-        long end = System.nanoTime() + NANOS;
+        long end = System.nanoTime() + DURATION_NANOS;
         watch(channels.getFirst());
         watch(channels.getLast());
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -125,7 +125,7 @@ final class TrainingLoad {
     }
 
     private static void watch(ManagedChannel channel) {
-        var nobody = new StreamObserver<WatchResponse>() {
+        var observer = new StreamObserver<WatchResponse>() {
             @Override
             public void onNext(WatchResponse value) {
                 // The events only need to be sent; their contents are ignored.
@@ -141,7 +141,7 @@ final class TrainingLoad {
                 // The member never completes a watch.
             }
         };
-        var watching = WatchGrpc.newStub(channel).watch(nobody);
+        var watching = WatchGrpc.newStub(channel).watch(observer);
         for (int i = 0; i < KEYS; i += 10) {
             watching.onNext(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key(i)))

@@ -51,11 +51,11 @@ final class CallHeaders {
         try {
             if (unit >= 0) {
                 long count = Long.parseLong(text.substring(0, text.length() - 1));
-                long most = Long.MAX_VALUE / UNIT_NANOS[unit];
-                long nanos = Math.clamp(count, -most, most) * UNIT_NANOS[unit];
+                long maxCount = Long.MAX_VALUE / UNIT_NANOS[unit];
+                long nanos = Math.clamp(count, -maxCount, maxCount) * UNIT_NANOS[unit];
                 return nanos == 0 ? null : (Long) nanos;
             }
-        } catch (NumberFormatException unreadable) {
+        } catch (NumberFormatException malformed) {
             throw new MalformedRequestException("invalid grpc-timeout: " + text);
         }
         throw new MalformedRequestException("invalid grpc-timeout: " + text);

@@ -35,7 +35,7 @@ enum Dialect {
             case DEADLINE_EXCEEDED -> this == V3_3 ? 408 : 504;
             case RESOURCE_EXHAUSTED -> this == V3_3 ? 403 : 429;
             case FAILED_PRECONDITION -> this == V3_3 ? 412 : 400;
-            default -> usual(code);
+            default -> defaultHttpStatus(code);
         };
     }
 
@@ -67,7 +67,7 @@ enum Dialect {
                 + GoJson.quote(HttpResponseStatus.valueOf(http).reasonPhrase()) + "}}";
     }
 
-    private static int usual(Status.Code code) {
+    private static int defaultHttpStatus(Status.Code code) {
         return switch (code) {
             case OK -> 200;
             case INVALID_ARGUMENT, OUT_OF_RANGE -> 400;

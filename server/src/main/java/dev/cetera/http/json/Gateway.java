@@ -15,7 +15,7 @@ public final class Gateway {
     /// to that.
     private static final int TEXT_PER_BYTE = 2;
 
-    private static final int TEXT_MORE = 64 << 10;
+    private static final int TEXT_OVERHEAD_BYTES = 64 << 10;
 
     /// The share of the heap for responses that are buffered in full: those of transactions, deletes and streams.
     private static final double HEAP_SHARE = 0.125;
@@ -62,7 +62,8 @@ public final class Gateway {
             long patienceMillis,
             ClientMemory memory,
             ResponseMemoryBudget answers) {
-        int maxText = (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_MORE);
+        int maxText =
+                (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_OVERHEAD_BYTES);
         callContext = new CallContext(calls.channel(), maxText, patienceMillis, memory, answers);
         release = () -> Releases.DEFAULT;
     }

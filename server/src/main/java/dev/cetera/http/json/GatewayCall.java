@@ -38,15 +38,15 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     /// The JSON bytes of the messages that the service has not consumed yet.
     private long queuedBytes;
 
-    private boolean noMore;
+    private boolean inputClosed;
     private boolean paused;
     /// Whether the response has ended or the client has disconnected.
-    private boolean over;
+    private boolean finished;
     /// The bytes reserved from the response budget for the latest response chunk, and (next field) for the one
     /// before it.
-    private long held;
+    private long reservedBytes;
 
-    private long heldBefore;
+    private long previousReservedBytes;
 
     GatewayCall(ChannelHandlerContext ctx, Gateway.CallContext callContext, Route<Q> route, ResponseSink responseSink) {
         this.ctx = ctx;
@@ -56,8 +56,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         this.memory = new GatewayMemory(
                 callContext.memory(), route, () -> ctx.executor().execute(this::refuseForMemory));
         this.reader = new RequestReader(route.dialect());
-        this.jsonResponse =
-                new JsonResponse(ctx, route, responseSink, this::askForMore, this::over, callContext.patienceMillis());
+        this.jsonResponse = new JsonResponse(
+                ctx, route, responseSink, this::requestNext, this::finish, callContext.patienceMillis());
     }
 
     /// Admits the call and starts its timers.
@@ -77,12 +77,12 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
             if (timeout != null) {
                 deadline = ctx.executor().schedule(() -> refuse(DEADLINE), timeout, TimeUnit.NANOSECONDS);
             }
-        } catch (MalformedRequestException unreadable) {
-            refuse(Status.INVALID_ARGUMENT.withDescription(unreadable.getMessage()));
+        } catch (MalformedRequestException malformed) {
+            refuse(Status.INVALID_ARGUMENT.withDescription(malformed.getMessage()));
             return;
         }
         metadata = CallHeaders.metadata(headers);
-        if (!route.takesMany()) {
+        if (!route.isClientStreaming()) {
             bodyDeadline = ctx.executor()
                     .schedule(
                             () -> {
@@ -95,21 +95,21 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
 
     /// Returns whether the call still accepts request content.
     boolean wantsMore() {
-        return !noMore;
+        return !inputClosed;
     }
 
     // Request
 
     void content(ByteBuf bytes, boolean last) {
         memory.received(bytes.readableBytes());
-        for (var value = splitter.next(bytes); value != null; value = noMore ? null : splitter.next(bytes)) {
-            value(value);
+        for (var value = splitter.next(bytes); value != null; value = inputClosed ? null : splitter.next(bytes)) {
+            handleValue(value);
         }
-        if (noMore) {
+        if (inputClosed) {
             splitter.discard();
             return;
         }
-        if (splitter.isOverfull()) {
+        if (splitter.exceedsLimit()) {
             refuse(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max ("
                     + splitter.length() + " vs. " + callContext.maxTextBytes() + ")"));
         } else if (!memory.hold(splitter.capacity() + queuedBytes)) {
@@ -120,7 +120,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     private void refuseForMemory() {
-        if (!over) {
+        if (!finished) {
             refuse(Refusal.TOO_MANY_REQUESTS.status());
         }
     }
@@ -128,14 +128,14 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private void end() {
         var rest = splitter.rest();
         if (rest != null) {
-            value(rest);
+            handleValue(rest);
         }
-        if (noMore) {
+        if (inputClosed) {
             return;
         }
-        if (route.takesMany()) {
-            noMore = true;
-            started().halfClose();
+        if (route.isClientStreaming()) {
+            inputClosed = true;
+            ensureStarted().halfClose();
         } else if (route.dialect() == Dialect.V3_3) {
             refuse(Status.INVALID_ARGUMENT.withDescription("EOF"));
         } else {
@@ -143,16 +143,16 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         }
     }
 
-    private void value(byte[] text) {
-        if (!memory.hold(text.length + queuedBytes + ClientMemory.MESSAGE_BYTES * objects(text))) {
+    private void handleValue(byte[] text) {
+        if (!memory.hold(text.length + queuedBytes + ClientMemory.MESSAGE_BYTES * countObjects(text))) {
             refuseForMemory();
             return;
         }
         Q message;
         try {
             message = reader.read(text, route.request());
-        } catch (MalformedRequestException unreadable) {
-            unreadable(unreadable);
+        } catch (MalformedRequestException malformed) {
+            handleMalformed(malformed);
             return;
         }
         send(message);
@@ -162,7 +162,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     /// Returns an upper bound for the number of messages that parsing creates.
-    private static long objects(byte[] json) {
+    private static long countObjects(byte[] json) {
         long count = 0;
         for (byte each : json) {
             count += each == '{' ? 1 : 0;
@@ -172,54 +172,54 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
 
     /// Handles a malformed message. A stream that has started is half-closed and ignores the rest of the body; any
     /// other call fails.
-    private void unreadable(MalformedRequestException why) {
+    private void handleMalformed(MalformedRequestException cause) {
         if (call != null) {
-            noMore = true;
+            inputClosed = true;
             call.halfClose();
         } else {
-            var code = route.takesMany() ? Status.UNKNOWN : Status.INVALID_ARGUMENT;
-            refuse(code.withDescription(why.getMessage()));
+            var code = route.isClientStreaming() ? Status.UNKNOWN : Status.INVALID_ARGUMENT;
+            refuse(code.withDescription(cause.getMessage()));
         }
     }
 
     private void send(Q message) {
-        if (!route.takesMany() && !memory.complete(message.getSerializedSize())) {
+        if (!route.isClientStreaming() && !memory.complete(message.getSerializedSize())) {
             refuseForMemory();
             return;
         }
-        var to = started();
-        to.sendMessage(message);
-        if (!route.takesMany()) {
-            noMore = true;
-            stop(bodyDeadline);
-            to.halfClose();
-        } else if (!to.isReady()) {
+        var target = ensureStarted();
+        target.sendMessage(message);
+        if (!route.isClientStreaming()) {
+            inputClosed = true;
+            cancelTimer(bodyDeadline);
+            target.halfClose();
+        } else if (!target.isReady()) {
             paused = true;
             ctx.channel().config().setAutoRead(false);
         }
     }
 
-    private ClientCall<Q, byte[]> started() {
-        var begun = call;
-        if (begun == null) {
-            begun = callContext.calls().newCall(route.method(), memory.options());
-            call = begun;
-            begun.start(this, metadata);
-            begun.request(1);
+    private ClientCall<Q, byte[]> ensureStarted() {
+        var clientCall = call;
+        if (clientCall == null) {
+            clientCall = callContext.calls().newCall(route.method(), memory.options());
+            call = clientCall;
+            clientCall.start(this, metadata);
+            clientCall.request(1);
         }
-        return begun;
+        return clientCall;
     }
 
     /// Fails the request, and cancels the gRPC call if it has started.
-    private void refuse(Status why) {
-        noMore = true;
+    private void refuse(Status cause) {
+        inputClosed = true;
         splitter.discard();
         memory.close();
         if (call == null) {
-            jsonResponse.refuse(why);
+            jsonResponse.refuse(cause);
         } else {
-            jsonResponse.endWith(why);
-            call.cancel(why.getDescription(), null);
+            jsonResponse.endWith(cause);
+            call.cancel(cause.getDescription(), null);
         }
     }
 
@@ -231,50 +231,50 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     /// Cancels the call after the client has disconnected.
-    void cut() {
-        noMore = true;
-        over();
+    void abort() {
+        inputClosed = true;
+        finish();
         if (call != null) {
             call.cancel("the client disconnected", null);
         }
         jsonResponse.drop();
     }
 
-    private void over() {
-        over = true;
-        noMore = true;
+    private void finish() {
+        finished = true;
+        inputClosed = true;
         splitter.discard();
         memory.close();
-        letGo();
-        stop(bodyDeadline);
-        stop(deadline);
-        goOn();
+        releaseResponseMemory();
+        cancelTimer(bodyDeadline);
+        cancelTimer(deadline);
+        resumeReading();
     }
 
-    private void letGo() {
-        callContext.answers().giveBack(held + heldBefore);
-        held = 0;
-        heldBefore = 0;
+    private void releaseResponseMemory() {
+        callContext.answers().giveBack(reservedBytes + previousReservedBytes);
+        reservedBytes = 0;
+        previousReservedBytes = 0;
     }
 
-    private void askForMore() {
-        callContext.answers().giveBack(heldBefore); // that chunk has been written
-        heldBefore = 0;
-        if (route.answersMany()) {
-            letGo(); // the last message is written, and the next may not come for a long time
+    private void requestNext() {
+        callContext.answers().giveBack(previousReservedBytes); // that chunk has been written
+        previousReservedBytes = 0;
+        if (route.isServerStreaming()) {
+            releaseResponseMemory(); // the last message is written, and the next may not come for a long time
         }
         if (call != null) {
             call.request(1);
         }
     }
 
-    private static void stop(@Nullable Future<?> timer) {
+    private static void cancelTimer(@Nullable Future<?> timer) {
         if (timer != null) {
             timer.cancel(false);
         }
     }
 
-    private void goOn() {
+    private void resumeReading() {
         if (paused) {
             paused = false;
             queuedBytes = 0;
@@ -287,7 +287,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
 
     @Override
     public void onReady() {
-        ctx.executor().execute(this::goOn);
+        ctx.executor().execute(this::resumeReading);
     }
 
     @Override
@@ -307,17 +307,17 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     private void deliver(byte[] message, long bytes) {
-        if (over) {
+        if (finished) {
             callContext.answers().giveBack(bytes);
             return;
         }
-        heldBefore += held;
-        held = bytes;
+        previousReservedBytes += reservedBytes;
+        reservedBytes = bytes;
         jsonResponse.message(message);
     }
 
     private void refuseResponse() {
-        if (!over && call != null) {
+        if (!finished && call != null) {
             jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
             call.cancel("cannot buffer the response", null);
         }

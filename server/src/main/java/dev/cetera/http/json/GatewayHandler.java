@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
 final class GatewayHandler extends ChannelInboundHandlerAdapter {
     /// The maximum number of unwanted body bytes to discard, so that a client that sends its whole request before
     /// reading still gets the response.
-    private static final int MAX_PASSED_OVER = 8 << 20;
+    private static final int MAX_DISCARDED_BYTES = 8 << 20;
 
-    private static final long HANG_UP_MILLIS = 500;
+    private static final long CLOSE_DELAY_MILLIS = 500;
 
     private final Gateway.CallContext callContext;
     private final Supplier<Version> release;
     private @Nullable GatewayCall<?> gatewayCall;
-    private @Nullable HttpResponseSink answer;
-    private boolean passing;
+    private @Nullable HttpResponseSink responseSink;
+    private boolean forwarding;
 
     /// The number of body bytes of the current request that have been discarded.
-    private long passedOver;
+    private long discardedBytes;
 
     GatewayHandler(Gateway.CallContext callContext, Supplier<Version> release) {
         this.release = release;
@@ -41,9 +41,9 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof HttpRequest request) {
-            passing = !begin(ctx, request);
+            forwarding = !begin(ctx, request);
         }
-        if (passing || !(message instanceof HttpObject)) {
+        if (forwarding || !(message instanceof HttpObject)) {
             ctx.fireChannelRead(message);
             return;
         }
@@ -63,25 +63,25 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
             return false;
         }
         gatewayCall = null;
-        passedOver = 0;
-        var its = new HttpResponseSink(ctx, request);
-        answer = its;
+        discardedBytes = 0;
+        var newSink = new HttpResponseSink(ctx, request);
+        responseSink = newSink;
         var dialect = Dialect.of(release.get());
         var route = dialect == null ? Routes.at(path) : Routes.at(path, dialect);
         if (moved != null) {
-            moved(its, moved, request.method().name().equals("GET"));
+            moved(newSink, moved, request.method().name().equals("GET"));
         } else if (route == null) {
-            noRoute(its, dialect, 404, Status.NOT_FOUND, "Not Found");
-        } else if (WebSocketHandler.isAskedFor(request)) {
-            socket(ctx, request, route, its);
+            noRoute(newSink, dialect, 404, Status.NOT_FOUND, "Not Found");
+        } else if (WebSocketHandler.isUpgradeRequest(request)) {
+            upgradeToWebSocket(ctx, request, route, newSink);
         } else if (!request.method().name().equals("POST")) {
-            noRoute(its, dialect, 405, Status.UNIMPLEMENTED, "Method Not Allowed");
+            noRoute(newSink, dialect, 405, Status.UNIMPLEMENTED, "Method Not Allowed");
         } else {
-            var begun = new GatewayCall<>(ctx, callContext, route, its);
-            gatewayCall = begun;
-            begun.begin(request.headers(), HttpUtil.getContentLength(request, 0L));
-            if (begun.wantsMore() && HttpUtil.is100ContinueExpected(request)) {
-                its.goOn();
+            var newCall = new GatewayCall<>(ctx, callContext, route, newSink);
+            gatewayCall = newCall;
+            newCall.begin(request.headers(), HttpUtil.getContentLength(request, 0L));
+            if (newCall.wantsMore() && HttpUtil.is100ContinueExpected(request)) {
+                newSink.goOn();
             }
         }
         return true;
@@ -100,11 +100,12 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void socket(ChannelHandlerContext ctx, HttpRequest request, Route<?> route, HttpResponseSink answer) {
-        if (WebSocketHandler.canBe(ctx, request)) {
+    private void upgradeToWebSocket(
+            ChannelHandlerContext ctx, HttpRequest request, Route<?> route, HttpResponseSink responseSink) {
+        if (WebSocketHandler.canUpgrade(ctx, request)) {
             ctx.pipeline().replace(this, null, new WebSocketHandler(callContext, route, request));
         } else {
-            answer.text(400, "Bad Request");
+            responseSink.text(400, "Bad Request");
         }
     }
 
@@ -113,14 +114,14 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         return query < 0 ? request.uri() : request.uri().substring(0, query);
     }
 
-    private static void moved(HttpResponseSink answer, String to, boolean shown) {
-        if (shown) {
-            answer.all(
+    private static void moved(HttpResponseSink responseSink, String to, boolean withBody) {
+        if (withBody) {
+            responseSink.all(
                     301,
                     Map.of("Content-Type", "text/html; charset=utf-8", "Location", to),
                     "<a href=\"" + to + "\">Moved Permanently</a>.\n\n");
         } else {
-            answer.all(301, Map.of("Location", to), "");
+            responseSink.all(301, Map.of("Location", to), "");
         }
     }
 
@@ -135,26 +136,26 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         if (gatewayCall != null && gatewayCall.wantsMore()) {
             gatewayCall.content(content.content(), last);
         } else {
-            passOver(ctx, content.content().readableBytes());
+            discard(ctx, content.content().readableBytes());
         }
-        if (last && answer != null) {
-            answer.requestEnded();
+        if (last && responseSink != null) {
+            responseSink.requestEnded();
         }
     }
 
     /// Counts discarded bytes and disconnects a client that exceeds the limit. The close is delayed, because
     /// closing with unread input resets the connection and the client could lose the response.
-    private void passOver(ChannelHandlerContext ctx, int bytes) {
-        boolean isEnough = passedOver > MAX_PASSED_OVER;
-        passedOver += bytes;
-        if (!isEnough && passedOver > MAX_PASSED_OVER) {
+    private void discard(ChannelHandlerContext ctx, int bytes) {
+        boolean alreadyExceeded = discardedBytes > MAX_DISCARDED_BYTES;
+        discardedBytes += bytes;
+        if (!alreadyExceeded && discardedBytes > MAX_DISCARDED_BYTES) {
             ctx.channel().config().setAutoRead(false);
             var _ = ctx.executor()
                     .schedule(
                             () -> {
                                 var _ = ctx.close();
                             },
-                            HANG_UP_MILLIS,
+                            CLOSE_DELAY_MILLIS,
                             TimeUnit.MILLISECONDS);
         }
     }
@@ -169,20 +170,20 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        cut();
+        abort();
         ctx.fireChannelInactive();
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
-        cut();
+        abort();
     }
 
-    private void cut() {
-        var under = gatewayCall;
+    private void abort() {
+        var current = gatewayCall;
         gatewayCall = null;
-        if (under != null) {
-            under.cut();
+        if (current != null) {
+            current.abort();
         }
     }
 }

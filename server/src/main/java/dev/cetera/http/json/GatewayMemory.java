@@ -22,9 +22,9 @@ final class GatewayMemory {
     private final MemoryBudget.Account streams;
 
     /// Covers the call itself, and its request if it has a single one.
-    private final Reservation own;
+    private final Reservation callReservation;
 
-    /// Covers the buffered JSON; the same as `own` unless the call is streaming.
+    /// Covers the buffered JSON; the same as `callReservation` unless the call is streaming.
     private final Reservation messages;
 
     private long baseBytes;
@@ -37,8 +37,8 @@ final class GatewayMemory {
         budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
         requests = memory.requests().open();
         streams = memory.streams().open();
-        own = (kind == CallKind.SHORT ? requests : streams).reserve(onEviction);
-        messages = kind == CallKind.STREAMING ? requests.reserve(onEviction) : own;
+        callReservation = (kind == CallKind.SHORT ? requests : streams).reserve(onEviction);
+        messages = kind == CallKind.STREAMING ? requests.reserve(onEviction) : callReservation;
     }
 
     /// Accounts for the call and for a body of the announced length. Returns false if the call must be refused.
@@ -50,11 +50,11 @@ final class GatewayMemory {
                     + header.getValue().length();
         }
         if (kind == CallKind.STREAMING) {
-            return own.pin() && own.growTo(baseBytes);
+            return callReservation.pin() && callReservation.growTo(baseBytes);
         }
         // The buffer grows by doubling.
         long buffer = 2 * Long.highestOneBit(Math.min(contentLength, Integer.MAX_VALUE));
-        return own.growTo(baseBytes + budget.advance(HeapSize.ofArray(buffer)));
+        return callReservation.growTo(baseBytes + budget.advance(HeapSize.ofArray(buffer)));
     }
 
     void received(int bytes) {
@@ -64,7 +64,7 @@ final class GatewayMemory {
     /// Accounts for the bytes that are buffered now. Returns false if the call must be refused.
     boolean hold(long bytes) {
         if (kind != CallKind.STREAMING) {
-            return own.growTo(baseBytes + HeapSize.ofArray(bytes));
+            return callReservation.growTo(baseBytes + HeapSize.ofArray(bytes));
         }
         long needed = Math.max(0, HeapSize.ofArray(bytes) - FREE_STREAM_BYTES);
         messages.shrinkTo(needed);
@@ -73,19 +73,19 @@ final class GatewayMemory {
 
     /// Replaces the JSON of a single request by the parsed message. Returns false if the call was evicted.
     boolean complete(int messageBytes) {
-        own.shrinkTo(baseBytes + HeapSize.ofArray(messageBytes));
-        return own.pin();
+        callReservation.shrinkTo(baseBytes + HeapSize.ofArray(messageBytes));
+        return callReservation.pin();
     }
 
     CallOptions options() {
         return kind == CallKind.STREAMING
                 ? CallOptions.DEFAULT
-                : CallOptions.DEFAULT.withOption(CallMemory.OPTION, own);
+                : CallOptions.DEFAULT.withOption(CallMemory.OPTION, callReservation);
     }
 
     /// Releases all reservations. Idempotent.
     void close() {
-        own.close();
+        callReservation.close();
         messages.close();
         requests.close();
         streams.close();

@@ -40,8 +40,8 @@ public final class HttpResponseSink implements ResponseSink {
     private final boolean chunked;
     private final boolean isHead;
     private boolean begun;
-    private boolean over;
-    private boolean received;
+    private boolean ended;
+    private boolean requestReceived;
 
     public HttpResponseSink(ChannelHandlerContext ctx, HttpRequest request) {
         this.ctx = ctx;
@@ -63,20 +63,20 @@ public final class HttpResponseSink implements ResponseSink {
 
     @Override
     public boolean isOver() {
-        return over;
+        return ended;
     }
 
     @Override
     public void all(int status, Map<String, String> headers, ByteBuf body) {
         var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), body);
-        head(response, headers);
+        setHeaders(response, headers);
         if (status != 204) {
             response.headers().set("Content-Length", body.readableBytes());
         }
         if (isHead) {
             body.clear();
         }
-        how(response);
+        setConnectionHeader(response);
         begun = true;
         end(response);
     }
@@ -92,8 +92,8 @@ public final class HttpResponseSink implements ResponseSink {
     @Override
     public void begin(int status, Map<String, String> headers) {
         var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
-        head(response, headers);
-        how(response);
+        setHeaders(response, headers);
+        setConnectionHeader(response);
         if (chunked) {
             response.headers().set("Transfer-Encoding", "chunked");
         }
@@ -114,9 +114,9 @@ public final class HttpResponseSink implements ResponseSink {
     }
 
     private void end(LastHttpContent last) {
-        over = true;
+        ended = true;
         var written = ctx.writeAndFlush(last);
-        if (!keepAlive && received) {
+        if (!keepAlive && requestReceived) {
             written.addListener(ChannelFutureListener.CLOSE);
         }
     }
@@ -124,18 +124,18 @@ public final class HttpResponseSink implements ResponseSink {
     /// Records that the whole request has been received. The connection must not close earlier, or the client could
     /// lose the response.
     public void requestEnded() {
-        received = true;
-        if (!keepAlive && over) {
+        requestReceived = true;
+        if (!keepAlive && ended) {
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    private static void head(HttpResponse response, Map<String, String> headers) {
+    private static void setHeaders(HttpResponse response, Map<String, String> headers) {
         new TreeMap<>(headers).forEach(response.headers()::set);
         response.headers().set("Date", DATE.format(Instant.now()));
     }
 
-    private void how(HttpResponse response) {
+    private void setConnectionHeader(HttpResponse response) {
         if (!keepAlive) {
             response.headers().set("Connection", "close");
         }

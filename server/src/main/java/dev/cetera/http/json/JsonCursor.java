@@ -136,21 +136,21 @@ final class JsonCursor {
             switch (c) {
                 case '{', '[' -> depth++;
                 case '}', ']' -> depth--;
-                case '"' -> endOfString();
+                case '"' -> skipString();
                 case ',', ':' -> {}
-                default -> endOfWord();
+                default -> skipLiteral();
             }
         } while (depth > 0);
     }
 
-    private void endOfString() {
+    private void skipString() {
         while (text[at] != '"') {
             at += text[at] == '\\' ? 2 : 1;
         }
         at++;
     }
 
-    private void endOfWord() {
+    private void skipLiteral() {
         while (at < text.length && "+-.0123456789abcdefghijklmnopqrstuvwxyzE".indexOf(text[at]) >= 0) {
             at++;
         }

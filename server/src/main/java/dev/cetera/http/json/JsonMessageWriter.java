@@ -20,7 +20,7 @@ final class JsonMessageWriter {
     private CodedInputStream in;
     private boolean complete;
     private boolean begun;
-    private boolean over;
+    private boolean finished;
 
     /// Creates a writer for one message.
     ///
@@ -28,10 +28,10 @@ final class JsonMessageWriter {
     ///     or default values
     JsonMessageWriter(Descriptor type, byte[] first) {
         fields = new Fields(type);
-        in = reading(first);
+        in = newInput(first);
     }
 
-    private static CodedInputStream reading(byte[] part) {
+    private static CodedInputStream newInput(byte[] part) {
         var in = CodedInputStream.newInstance(part);
         in.enableAliasing(true);
         return in;
@@ -42,7 +42,7 @@ final class JsonMessageWriter {
         if (!isWaiting()) {
             throw new IllegalStateException("the previous chunk has not been written yet");
         }
-        in = reading(part);
+        in = newInput(part);
     }
 
     /// Marks the current chunk as the last one.
@@ -64,14 +64,14 @@ final class JsonMessageWriter {
     }
 
     boolean isOver() {
-        return over;
+        return finished;
     }
 
     /// Writes the next field, or the closing brace if no field is left.
     void writeNext(ByteBuf out) {
         begun = true;
         try {
-            over = !fields.writeNext(in, out);
+            finished = !fields.writeNext(in, out);
         } catch (IOException broken) {
             throw new UncheckedIOException("cannot parse the service's response", broken);
         }

@@ -22,21 +22,21 @@ final class JsonResponse {
     /// The largest response that Go's server buffers in full and sends with a `Content-Length`.
     private static final int MAX_WITH_LENGTH = 2048;
 
-    private static final int PIECE = 32 << 10;
+    private static final int CHUNK_BYTES = 32 << 10;
 
     /// The maximum chunk size of a stream. It is large because some clients treat each HTTP chunk as one message,
     /// as Go's server sends them.
-    private static final int PIECE_OF_STREAM = 8 << 20;
+    private static final int STREAM_CHUNK_BYTES = 8 << 20;
 
     /// The lowest read rate assumed for a client, in bytes per millisecond. Progress within a chunk cannot be observed.
-    private static final int SLOWEST_BYTES = 16;
+    private static final int MIN_BYTES_PER_MILLI = 16;
 
     private final ChannelHandlerContext ctx;
     private final Route<?> route;
     private final ResponseSink responseSink;
-    private final Runnable askForMore;
-    private final Runnable over;
-    private final long patienceMillis;
+    private final Runnable requestNext;
+    private final Runnable onFinished;
+    private final long writeTimeoutMillis;
 
     /// Whether [#pump] is running. Its writes may call it reentrantly.
     private boolean pumping;
@@ -45,53 +45,53 @@ final class JsonResponse {
     private @Nullable JsonMessageWriter writing;
 
     /// The latest chunk of a unary response. It is held back until another chunk follows or the call succeeds.
-    private byte @Nullable [] last;
+    private byte @Nullable [] heldChunk;
 
-    private @Nullable Future<?> patience;
+    private @Nullable Future<?> writeTimeout;
 
     /// The time allowed for reading the latest chunk, in addition to the write timeout.
-    private long pieceMillis;
+    private long chunkMillis;
 
     private @Nullable Status end;
     /// A status set by the gateway, which overrides the service's.
-    private @Nullable Status ownEnd;
+    private @Nullable Status statusOverride;
     /// Whether the service has sent its response headers.
     private boolean answered;
 
     /// Creates the response of one call.
     ///
-    /// @param askForMore requests the next message
-    /// @param over run once, when nothing more will be written
-    /// @param patienceMillis the timeout for a client that reads nothing
+    /// @param requestNext requests the next message
+    /// @param onFinished run once, when nothing more will be written
+    /// @param writeTimeoutMillis the timeout for a client that reads nothing
     JsonResponse(
             ChannelHandlerContext ctx,
             Route<?> route,
             ResponseSink responseSink,
-            Runnable askForMore,
-            Runnable over,
-            long patienceMillis) {
+            Runnable requestNext,
+            Runnable onFinished,
+            long writeTimeoutMillis) {
         this.ctx = ctx;
         this.route = route;
         this.responseSink = responseSink;
-        this.askForMore = askForMore;
-        this.over = over;
-        this.patienceMillis = patienceMillis;
+        this.requestNext = requestNext;
+        this.onFinished = onFinished;
+        this.writeTimeoutMillis = writeTimeoutMillis;
     }
 
     /// Sends an error response that does not come from the service.
-    void refuse(Status why) {
+    void refuse(Status error) {
         if (!responseSink.isOver()) {
             responseSink.all(
-                    route.dialect().httpStatus(why.getCode()),
+                    route.dialect().httpStatus(error.getCode()),
                     Map.of("Content-Type", "application/json"),
-                    route.dialect().error(why));
-            over.run();
+                    route.dialect().error(error));
+            onFinished.run();
         }
     }
 
     /// Overrides the status with which the call will end.
-    void endWith(Status why) {
-        ownEnd = why;
+    void endWith(Status error) {
+        statusOverride = error;
     }
 
     void answered() {
@@ -99,15 +99,15 @@ final class JsonResponse {
     }
 
     void message(byte[] message) {
-        if (route.answersMany()) {
+        if (route.isServerStreaming()) {
             write(message);
             complete();
-        } else if (last == null) {
-            last = message;
-            askForMore.run();
+        } else if (heldChunk == null) {
+            heldChunk = message;
+            requestNext.run();
         } else {
-            write(last);
-            last = message;
+            write(heldChunk);
+            heldChunk = message;
         }
         pump();
     }
@@ -127,7 +127,7 @@ final class JsonResponse {
     }
 
     void close(Status status) {
-        end = ownEnd == null ? status : ownEnd;
+        end = statusOverride == null ? status : statusOverride;
         pump();
     }
 
@@ -140,31 +140,34 @@ final class JsonResponse {
         }
         pumping = true;
         try {
-            while (takeUp() && !responseSink.isOver() && (ctx.channel().isWritable() || !responseSink.isBegun())) {
+            while (prepareWrite()
+                    && !responseSink.isOver()
+                    && (ctx.channel().isWritable() || !responseSink.isBegun())) {
                 write(Objects.requireNonNull(writing));
             }
-            if (!takeUp() && end != null && !responseSink.isOver()) {
+            if (!prepareWrite() && end != null && !responseSink.isOver()) {
                 finish(end);
             }
         } finally {
             pumping = false;
         }
-        stop(patience);
-        if (takeUp() && !responseSink.isOver()) {
-            patience = ctx.executor().schedule(this::cutOff, patienceMillis + pieceMillis, TimeUnit.MILLISECONDS);
+        cancelTimer(writeTimeout);
+        if (prepareWrite() && !responseSink.isOver()) {
+            writeTimeout =
+                    ctx.executor().schedule(this::disconnect, writeTimeoutMillis + chunkMillis, TimeUnit.MILLISECONDS);
         }
     }
 
     /// Returns whether there is data to write. The held-back chunk becomes writable once the call has succeeded.
-    private boolean takeUp() {
+    private boolean prepareWrite() {
         if (writing != null && !writing.isWaiting()) {
             return true;
         }
-        var rest = last;
+        var rest = heldChunk;
         if (rest == null || end == null || !end.isOk()) {
             return false;
         }
-        last = null;
+        heldChunk = null;
         write(rest);
         complete();
         return true;
@@ -173,17 +176,17 @@ final class JsonResponse {
     /// Releases the buffered response after the client has disconnected.
     void drop() {
         writing = null;
-        last = null;
-        stop(patience);
+        heldChunk = null;
+        cancelTimer(writeTimeout);
     }
 
-    private void cutOff() {
+    private void disconnect() {
         if (!responseSink.isOver()) {
             var _ = ctx.close();
         }
     }
 
-    private static void stop(@Nullable Future<?> timer) {
+    private static void cancelTimer(@Nullable Future<?> timer) {
         if (timer != null) {
             timer.cancel(false);
         }
@@ -195,17 +198,17 @@ final class JsonResponse {
         if (message.isOver()) {
             writing = null;
             if (end == null) {
-                askForMore.run();
+                requestNext.run();
             }
             return;
         }
         var out = ctx.alloc().buffer();
-        int enough = route.answersMany() ? PIECE_OF_STREAM : PIECE;
-        if (!message.isBegun() && route.answersMany()) {
+        int chunkLimit = route.isServerStreaming() ? STREAM_CHUNK_BYTES : CHUNK_BYTES;
+        if (!message.isBegun() && route.isServerStreaming()) {
             ByteBufUtil.writeAscii(out, "{\"result\":");
         }
         try {
-            while (!message.isOver() && !message.isWaiting() && out.readableBytes() < enough) {
+            while (!message.isOver() && !message.isWaiting() && out.readableBytes() < chunkLimit) {
                 message.writeNext(out);
             }
         } catch (RuntimeException | Error broken) {
@@ -216,11 +219,11 @@ final class JsonResponse {
         if (!message.isOver()) {
             send(out);
             if (message.isWaiting() && end == null) {
-                askForMore.run();
+                requestNext.run();
             }
             return;
         }
-        if (route.answersMany()) {
+        if (route.isServerStreaming()) {
             ByteBufUtil.writeAscii(out, "}\n");
             send(out);
             return;
@@ -228,7 +231,7 @@ final class JsonResponse {
         writing = null;
         if (!responseSink.isBegun() && out.readableBytes() <= MAX_WITH_LENGTH) {
             responseSink.all(200, headers(), out);
-            over.run();
+            onFinished.run();
         } else {
             send(out);
         }
@@ -238,7 +241,7 @@ final class JsonResponse {
         if (!responseSink.isBegun()) {
             responseSink.begin(200, headers());
         }
-        pieceMillis = piece.readableBytes() / SLOWEST_BYTES;
+        chunkMillis = piece.readableBytes() / MIN_BYTES_PER_MILLI;
         responseSink.piece(piece);
     }
 
@@ -257,11 +260,11 @@ final class JsonResponse {
                 responseSink.begin(200, headers());
             }
             responseSink.end(Map.of());
-        } else if (route.answersMany()) {
+        } else if (route.isServerStreaming()) {
             failInStream(status);
         } else if (responseSink.isBegun()) {
-            cutOff(); // in mid-object, only a disconnect shows that the response is incomplete
-        } else if (ownEnd != null) {
+            disconnect(); // in mid-object, only a disconnect shows that the response is incomplete
+        } else if (statusOverride != null) {
             refuse(status);
             return;
         } else {
@@ -271,7 +274,7 @@ final class JsonResponse {
             text(route.dialect().error(status));
             responseSink.end(Map.of(HttpResponseSink.TRAILER, HttpResponseSink.GRPC));
         }
-        over.run();
+        onFinished.run();
     }
 
     private void failInStream(Status status) {

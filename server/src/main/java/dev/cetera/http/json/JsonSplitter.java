@@ -11,7 +11,7 @@ final class JsonSplitter {
     private byte[] value = new byte[0];
     private int size;
     /// The number of whitespace bytes before the value. They are not stored, but count toward the limit.
-    private int blanks;
+    private int leadingWhitespace;
     private int depth;
     private boolean inString;
     private boolean escaped;
@@ -37,11 +37,11 @@ final class JsonSplitter {
 
     /// Returns the length of the value so far, including leading whitespace.
     int length() {
-        return size + blanks;
+        return size + leadingWhitespace;
     }
 
     /// Returns whether the value exceeds the limit.
-    boolean isOverfull() {
+    boolean exceedsLimit() {
         return length() > limit;
     }
 
@@ -49,19 +49,19 @@ final class JsonSplitter {
     ///
     /// @return the value, or null if it is incomplete or too long
     byte @Nullable [] next(ByteBuf in) {
-        while (in.isReadable() && !isOverfull()) {
+        while (in.isReadable() && !exceedsLimit()) {
             byte c = in.readByte();
             if (size == 0 && JsonSyntax.isBlank(c)) {
-                blanks++;
+                leadingWhitespace++;
                 continue;
             }
             if (scalar && (JsonSyntax.isBlank(c) || c == '{' || c == '[' || c == '"')) {
                 in.readerIndex(in.readerIndex() - 1);
-                return take();
+                return takeValue();
             }
             add(c);
             if (ends(c)) {
-                return take();
+                return takeValue();
             }
         }
         return null;
@@ -69,7 +69,7 @@ final class JsonSplitter {
 
     /// Returns the partial value at the end of the input, or null if there is none.
     byte @Nullable [] rest() {
-        return size == 0 ? null : take();
+        return size == 0 ? null : takeValue();
     }
 
     private void add(byte c) {
@@ -101,11 +101,11 @@ final class JsonSplitter {
         return depth <= 0 && !inString;
     }
 
-    private byte[] take() {
+    private byte[] takeValue() {
         var taken = Arrays.copyOf(value, size);
         value = new byte[0];
         size = 0;
-        blanks = 0;
+        leadingWhitespace = 0;
         depth = 0;
         inString = false;
         escaped = false;

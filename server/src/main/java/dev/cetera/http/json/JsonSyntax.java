@@ -13,16 +13,16 @@ public final class JsonSyntax {
 
     private final byte[] text;
     private final int end;
-    private final String endEarly;
+    private final String eofMessage;
     private final BitSet objects = new BitSet();
     private int depth;
     private int at;
 
-    private JsonSyntax(byte[] text, int from, int end, String endEarly) {
+    private JsonSyntax(byte[] text, int from, int end, String eofMessage) {
         this.text = text;
         this.at = from;
         this.end = end;
-        this.endEarly = endEarly;
+        this.eofMessage = eofMessage;
     }
 
     /// Returns Go's error for a text that is not exactly one JSON value, and null for one that is.
@@ -42,10 +42,10 @@ public final class JsonSyntax {
 
     /// Validates one value, after any leading whitespace.
     ///
-    /// @param endEarly the error message for input that ends within the value
+    /// @param eofMessage the error message for input that ends within the value
     /// @return the offset after the value
-    static int pass(byte[] text, int from, int end, String endEarly) throws MalformedRequestException {
-        var syntax = new JsonSyntax(text, from, end, endEarly);
+    static int pass(byte[] text, int from, int end, String eofMessage) throws MalformedRequestException {
+        var syntax = new JsonSyntax(text, from, end, eofMessage);
         syntax.value();
         return syntax.at;
     }
@@ -65,12 +65,12 @@ public final class JsonSyntax {
 
     private void value() throws MalformedRequestException {
         do {
-            begin();
-        } while (depth > 0 && goesOn());
+            beginValue();
+        } while (depth > 0 && advanceToNextValue());
     }
 
     /// Consumes a scalar or an empty container, first entering any non-empty containers that start here.
-    private void begin() throws MalformedRequestException {
+    private void beginValue() throws MalformedRequestException {
         while (true) {
             switch (next()) {
                 case '{' -> {
@@ -104,7 +104,7 @@ public final class JsonSyntax {
     }
 
     /// Consumes the closing brackets after a nested value, and returns whether another value follows.
-    private boolean goesOn() throws MalformedRequestException {
+    private boolean advanceToNextValue() throws MalformedRequestException {
         while (depth > 0) {
             byte c = next();
             boolean object = objects.get(depth - 1);
@@ -150,7 +150,7 @@ public final class JsonSyntax {
     private void string() throws MalformedRequestException {
         at++;
         while (true) {
-            byte c = here();
+            byte c = current();
             if (c == '"') {
                 at++;
                 return;
@@ -167,13 +167,13 @@ public final class JsonSyntax {
     }
 
     private void escape() throws MalformedRequestException {
-        byte c = here();
+        byte c = current();
         if ("bfnrt\\/\"u".indexOf(c) < 0) {
             throw wrong("in string escape code");
         }
         at++;
         for (int i = 0; c == 'u' && i < 4; i++) {
-            if (Character.digit(here(), 16) < 0) {
+            if (Character.digit(current(), 16) < 0) {
                 throw wrong("in \\u hexadecimal character escape");
             }
             at++;
@@ -182,7 +182,7 @@ public final class JsonSyntax {
 
     private void literal(String word) throws MalformedRequestException {
         for (int i = 0; i < word.length(); i++) {
-            if (here() != word.charAt(i)) {
+            if (current() != word.charAt(i)) {
                 throw wrong("in literal " + word + " (expecting '" + word.charAt(i) + "')");
             }
             at++;
@@ -190,7 +190,7 @@ public final class JsonSyntax {
     }
 
     private void number() throws MalformedRequestException {
-        if (here() == '0') {
+        if (current() == '0') {
             at++;
         } else {
             digits("in numeric literal");
@@ -201,7 +201,7 @@ public final class JsonSyntax {
         }
         if (at < end && (text[at] == 'e' || text[at] == 'E')) {
             at++;
-            if (here() == '+' || here() == '-') {
+            if (current() == '+' || current() == '-') {
                 at++;
             }
             digits("in exponent of numeric literal");
@@ -209,7 +209,7 @@ public final class JsonSyntax {
     }
 
     private void digits(String where) throws MalformedRequestException {
-        if (!isDigit(here())) {
+        if (!isDigit(current())) {
             throw wrong(where);
         }
         while (at < end && isDigit(text[at])) {
@@ -224,7 +224,7 @@ public final class JsonSyntax {
     /// Skips whitespace and returns the next byte.
     private byte next() throws MalformedRequestException {
         at = afterBlanks(text, at, end);
-        return here();
+        return current();
     }
 
     /// Skips whitespace and returns the next byte, or -1 at the end of the input.
@@ -233,9 +233,9 @@ public final class JsonSyntax {
         return at < end ? text[at] : -1;
     }
 
-    private byte here() throws MalformedRequestException {
+    private byte current() throws MalformedRequestException {
         if (at >= end) {
-            throw new MalformedRequestException(endEarly);
+            throw new MalformedRequestException(eofMessage);
         }
         return text[at];
     }

@@ -29,7 +29,7 @@ final class RequestReader {
 
     private static final Map<Descriptor, Map<String, FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
     /// The fields that are strings in etcd 3.3 and bytes from 3.4 on. The wire format is the same.
-    private static final Set<String> ONCE_STRINGS = Set.of(
+    private static final Set<String> STRING_FIELDS_IN_3_3 = Set.of(
             "etcdserverpb.AuthRoleRevokePermissionRequest.key",
             "etcdserverpb.AuthRoleRevokePermissionRequest.range_end");
 
@@ -59,7 +59,7 @@ final class RequestReader {
                 in.skip();
                 return;
             }
-            default -> throw unfit(in.kind(), "map[string]json.RawMessage");
+            default -> throw typeError(in.kind(), "map[string]json.RawMessage");
         }
         if (depth == MAX_DEPTH) {
             throw new MalformedRequestException("exceeded max depth");
@@ -104,12 +104,12 @@ final class RequestReader {
                 in.skip();
                 return;
             }
-            default -> throw unfit(in.kind(), "[]json.RawMessage");
+            default -> throw typeError(in.kind(), "[]json.RawMessage");
         }
         in.enter();
         while (in.more()) {
             if (in.kind() == Kind.NULL && field.getJavaType() == JavaType.MESSAGE) {
-                throw unfit(Kind.NULL, goName(field.getMessageType()));
+                throw typeError(Kind.NULL, goName(field.getMessageType()));
             }
             boolean isName = field.getJavaType() == JavaType.ENUM && in.kind() == Kind.STRING;
             var value = value(in, to, field, depth);
@@ -148,7 +148,9 @@ final class RequestReader {
             case BOOL -> bool(in);
             case STRING -> string(in);
             case BYTES ->
-                dialect == Dialect.V3_3 && ONCE_STRINGS.contains(field.getFullName()) ? utf8(string(in)) : bytes(in);
+                dialect == Dialect.V3_3 && STRING_FIELDS_IN_3_3.contains(field.getFullName())
+                        ? utf8(string(in))
+                        : bytes(in);
             default -> throw new IllegalStateException("unsupported field type in a request: " + field);
         };
     }
@@ -162,7 +164,7 @@ final class RequestReader {
         if (kind == Kind.BOOL) {
             return in.bool();
         }
-        onlyNull(in, kind, "bool");
+        requireNull(in, kind, "bool");
         return null;
     }
 
@@ -171,7 +173,7 @@ final class RequestReader {
         if (kind == Kind.STRING) {
             return in.string();
         }
-        onlyNull(in, kind, "string");
+        requireNull(in, kind, "string");
         return null;
     }
 
@@ -186,7 +188,7 @@ final class RequestReader {
             }
         }
         if (kind != Kind.ARRAY) {
-            onlyNull(in, kind, "[]uint8");
+            requireNull(in, kind, "[]uint8");
             return null;
         }
         var out = new ByteArrayOutputStream();
@@ -199,23 +201,23 @@ final class RequestReader {
             } else if (element == Kind.NUMBER) {
                 out.write(integer(in.raw(), "uint8", 0, 255).intValue());
             } else {
-                throw unfit(element, "uint8");
+                throw typeError(element, "uint8");
             }
         }
         return ByteString.copyFrom(out.toByteArray());
     }
 
     /// Consumes a JSON null, and throws a type error for any other value.
-    private static void onlyNull(JsonCursor in, Kind kind, String type) throws MalformedRequestException {
+    private static void requireNull(JsonCursor in, Kind kind, String type) throws MalformedRequestException {
         if (kind != Kind.NULL) {
-            throw unfit(kind, type);
+            throw typeError(kind, type);
         }
         in.skip();
     }
 
     private @Nullable Object number(JsonCursor in, String type, FieldDescriptor.Type wanted)
             throws MalformedRequestException {
-        var text = numeral(in, type);
+        var text = numberText(in, type);
         if (text == null) {
             return null;
         }
@@ -241,15 +243,15 @@ final class RequestReader {
             boolean fits = number.scale() <= 0 && number.scale() > -MAX_NUMBER_CHARS;
             return fits ? number.toPlainString() : text;
         } catch (NumberFormatException | ArithmeticException hugeExponent) {
-            throw unfit(text, type);
+            throw typeError(text, type);
         }
     }
 
     /// Returns the text of a bare or quoted number, or null for JSON null. The contents of a quoted value are
     /// parsed as JSON.
-    private static @Nullable String numeral(JsonCursor in, String type) throws MalformedRequestException {
+    private static @Nullable String numberText(JsonCursor in, String type) throws MalformedRequestException {
         if (in.kind() != Kind.STRING) {
-            return bareNumeral(in, type);
+            return bareNumberText(in, type);
         }
         var quoted = in.raw().getBytes(StandardCharsets.UTF_8);
         int end = JsonSyntax.pass(quoted, 0, quoted.length, "unexpected end of JSON input");
@@ -257,42 +259,42 @@ final class RequestReader {
         if (trailing < quoted.length) {
             throw JsonSyntax.wrong(quoted[trailing], "after top-level value");
         }
-        return bareNumeral(new JsonCursor(quoted, 0), type);
+        return bareNumberText(new JsonCursor(quoted, 0), type);
     }
 
-    private static @Nullable String bareNumeral(JsonCursor in, String type) throws MalformedRequestException {
+    private static @Nullable String bareNumberText(JsonCursor in, String type) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.NUMBER) {
             return in.raw();
         }
-        onlyNull(in, kind, type);
+        requireNull(in, kind, type);
         return null;
     }
 
     private static Long unsigned(String text, String type) throws MalformedRequestException {
         try {
-            return Long.parseUnsignedLong(digits(text, type));
+            return Long.parseUnsignedLong(checkLength(text, type));
         } catch (NumberFormatException outOfRange) {
-            throw unfit(text, type);
+            throw typeError(text, type);
         }
     }
 
-    private static Long integer(String text, String type, long least, long most) throws MalformedRequestException {
+    private static Long integer(String text, String type, long min, long max) throws MalformedRequestException {
         try {
-            long value = Long.parseLong(digits(text, type));
-            if (value >= least && value <= most) {
+            long value = Long.parseLong(checkLength(text, type));
+            if (value >= min && value <= max) {
                 return value;
             }
         } catch (NumberFormatException outOfRange) {
-            throw unfit(text, type);
+            throw typeError(text, type);
         }
-        throw unfit(text, type);
+        throw typeError(text, type);
     }
 
     /// Rejects a number that is too long for a 64-bit integer, before any time is spent on parsing it.
-    private static String digits(String text, String type) throws MalformedRequestException {
+    private static String checkLength(String text, String type) throws MalformedRequestException {
         if (text.length() > 20) {
-            throw unfit(text.length() > 64 ? text.substring(0, 64) + "..." : text, type);
+            throw typeError(text.length() > 64 ? text.substring(0, 64) + "..." : text, type);
         }
         return text;
     }
@@ -318,7 +320,7 @@ final class RequestReader {
             }
             return value;
         }
-        var text = numeral(in, name);
+        var text = numberText(in, name);
         return text == null
                 ? null
                 : type.findValueByNumberCreatingIfUnknown(integer(text, name, Integer.MIN_VALUE, Integer.MAX_VALUE)
@@ -332,12 +334,12 @@ final class RequestReader {
         return inPackage + "." + fullName.substring(inPackage.length() + 1).replace('.', '_');
     }
 
-    private static MalformedRequestException unfit(String number, String type) {
+    private static MalformedRequestException typeError(String number, String type) {
         return new MalformedRequestException(
                 "json: cannot unmarshal number " + number + " into Go value of type " + type);
     }
 
-    private static MalformedRequestException unfit(Kind kind, String type) {
+    private static MalformedRequestException typeError(Kind kind, String type) {
         return new MalformedRequestException(
                 "json: cannot unmarshal " + kind.name().toLowerCase(Locale.ROOT) + " into Go value of type " + type);
     }

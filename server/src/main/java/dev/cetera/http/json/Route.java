@@ -37,11 +37,11 @@ record Route<Q extends Message>(MethodDescriptor<Q, byte[]> method, Q request, D
         return new Route<>(method, request, answer, other);
     }
 
-    boolean takesMany() {
+    boolean isClientStreaming() {
         return !method.getType().clientSendsOneMessage();
     }
 
-    boolean answersMany() {
+    boolean isServerStreaming() {
         return method.getType() != MethodType.UNARY;
     }
 }

@@ -60,79 +60,79 @@ final class Routes {
             return Map.copyOf(routes);
         }
 
-        private <Q extends Message, A extends Message> void both(String path, MethodDescriptor<Q, A> method) {
+        private <Q extends Message, A extends Message> void addToBetaAndV3(String path, MethodDescriptor<Q, A> method) {
             routes.put(BETA + path, Route.to(method, Dialect.V3_3));
-            later(path, method);
+            addToV3(path, method);
         }
 
-        private <Q extends Message, A extends Message> void later(String path, MethodDescriptor<Q, A> method) {
+        private <Q extends Message, A extends Message> void addToV3(String path, MethodDescriptor<Q, A> method) {
             routes.put(V3 + path, Route.to(method, Dialect.V3_4));
         }
 
         private void kv() {
-            both("kv/range", KVGrpc.getRangeMethod());
-            both("kv/put", KVGrpc.getPutMethod());
-            both("kv/deleterange", KVGrpc.getDeleteRangeMethod());
-            both("kv/txn", KVGrpc.getTxnMethod());
-            both("kv/compaction", KVGrpc.getCompactMethod());
-            both("watch", WatchGrpc.getWatchMethod());
+            addToBetaAndV3("kv/range", KVGrpc.getRangeMethod());
+            addToBetaAndV3("kv/put", KVGrpc.getPutMethod());
+            addToBetaAndV3("kv/deleterange", KVGrpc.getDeleteRangeMethod());
+            addToBetaAndV3("kv/txn", KVGrpc.getTxnMethod());
+            addToBetaAndV3("kv/compaction", KVGrpc.getCompactMethod());
+            addToBetaAndV3("watch", WatchGrpc.getWatchMethod());
         }
 
         private void leases() {
-            both("lease/grant", LeaseGrpc.getLeaseGrantMethod());
-            both("lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod());
-            both("kv/lease/revoke", LeaseGrpc.getLeaseRevokeMethod());
-            both("kv/lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod());
-            both("kv/lease/leases", LeaseGrpc.getLeaseLeasesMethod());
-            later("lease/revoke", LeaseGrpc.getLeaseRevokeMethod());
-            later("lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod());
-            later("lease/leases", LeaseGrpc.getLeaseLeasesMethod());
+            addToBetaAndV3("lease/grant", LeaseGrpc.getLeaseGrantMethod());
+            addToBetaAndV3("lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod());
+            addToBetaAndV3("kv/lease/revoke", LeaseGrpc.getLeaseRevokeMethod());
+            addToBetaAndV3("kv/lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod());
+            addToBetaAndV3("kv/lease/leases", LeaseGrpc.getLeaseLeasesMethod());
+            addToV3("lease/revoke", LeaseGrpc.getLeaseRevokeMethod());
+            addToV3("lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod());
+            addToV3("lease/leases", LeaseGrpc.getLeaseLeasesMethod());
         }
 
         private void cluster() {
-            both("cluster/member/add", ClusterGrpc.getMemberAddMethod());
-            both("cluster/member/remove", ClusterGrpc.getMemberRemoveMethod());
-            both("cluster/member/update", ClusterGrpc.getMemberUpdateMethod());
-            both("cluster/member/list", ClusterGrpc.getMemberListMethod());
-            later("cluster/member/promote", ClusterGrpc.getMemberPromoteMethod());
-            both("maintenance/alarm", MaintenanceGrpc.getAlarmMethod());
-            both("maintenance/status", MaintenanceGrpc.getStatusMethod());
-            both("maintenance/defragment", MaintenanceGrpc.getDefragmentMethod());
-            both("maintenance/hash", MaintenanceGrpc.getHashMethod());
-            later("maintenance/hashkv", MaintenanceGrpc.getHashKVMethod());
-            later("maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod());
-            both("maintenance/snapshot", MaintenanceGrpc.getSnapshotMethod());
-            both("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod());
+            addToBetaAndV3("cluster/member/add", ClusterGrpc.getMemberAddMethod());
+            addToBetaAndV3("cluster/member/remove", ClusterGrpc.getMemberRemoveMethod());
+            addToBetaAndV3("cluster/member/update", ClusterGrpc.getMemberUpdateMethod());
+            addToBetaAndV3("cluster/member/list", ClusterGrpc.getMemberListMethod());
+            addToV3("cluster/member/promote", ClusterGrpc.getMemberPromoteMethod());
+            addToBetaAndV3("maintenance/alarm", MaintenanceGrpc.getAlarmMethod());
+            addToBetaAndV3("maintenance/status", MaintenanceGrpc.getStatusMethod());
+            addToBetaAndV3("maintenance/defragment", MaintenanceGrpc.getDefragmentMethod());
+            addToBetaAndV3("maintenance/hash", MaintenanceGrpc.getHashMethod());
+            addToV3("maintenance/hashkv", MaintenanceGrpc.getHashKVMethod());
+            addToV3("maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod());
+            addToBetaAndV3("maintenance/snapshot", MaintenanceGrpc.getSnapshotMethod());
+            addToBetaAndV3("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod());
         }
 
         private void auth() {
-            both("auth/enable", AuthGrpc.getAuthEnableMethod());
-            both("auth/disable", AuthGrpc.getAuthDisableMethod());
-            later("auth/status", AuthGrpc.getAuthStatusMethod());
-            both("auth/authenticate", AuthGrpc.getAuthenticateMethod());
-            both("auth/user/add", AuthGrpc.getUserAddMethod());
-            both("auth/user/get", AuthGrpc.getUserGetMethod());
-            both("auth/user/list", AuthGrpc.getUserListMethod());
-            both("auth/user/delete", AuthGrpc.getUserDeleteMethod());
-            both("auth/user/changepw", AuthGrpc.getUserChangePasswordMethod());
-            both("auth/user/grant", AuthGrpc.getUserGrantRoleMethod());
-            both("auth/user/revoke", AuthGrpc.getUserRevokeRoleMethod());
-            both("auth/role/add", AuthGrpc.getRoleAddMethod());
-            both("auth/role/get", AuthGrpc.getRoleGetMethod());
-            both("auth/role/list", AuthGrpc.getRoleListMethod());
-            both("auth/role/delete", AuthGrpc.getRoleDeleteMethod());
-            both("auth/role/grant", AuthGrpc.getRoleGrantPermissionMethod());
-            both("auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod());
+            addToBetaAndV3("auth/enable", AuthGrpc.getAuthEnableMethod());
+            addToBetaAndV3("auth/disable", AuthGrpc.getAuthDisableMethod());
+            addToV3("auth/status", AuthGrpc.getAuthStatusMethod());
+            addToBetaAndV3("auth/authenticate", AuthGrpc.getAuthenticateMethod());
+            addToBetaAndV3("auth/user/add", AuthGrpc.getUserAddMethod());
+            addToBetaAndV3("auth/user/get", AuthGrpc.getUserGetMethod());
+            addToBetaAndV3("auth/user/list", AuthGrpc.getUserListMethod());
+            addToBetaAndV3("auth/user/delete", AuthGrpc.getUserDeleteMethod());
+            addToBetaAndV3("auth/user/changepw", AuthGrpc.getUserChangePasswordMethod());
+            addToBetaAndV3("auth/user/grant", AuthGrpc.getUserGrantRoleMethod());
+            addToBetaAndV3("auth/user/revoke", AuthGrpc.getUserRevokeRoleMethod());
+            addToBetaAndV3("auth/role/add", AuthGrpc.getRoleAddMethod());
+            addToBetaAndV3("auth/role/get", AuthGrpc.getRoleGetMethod());
+            addToBetaAndV3("auth/role/list", AuthGrpc.getRoleListMethod());
+            addToBetaAndV3("auth/role/delete", AuthGrpc.getRoleDeleteMethod());
+            addToBetaAndV3("auth/role/grant", AuthGrpc.getRoleGrantPermissionMethod());
+            addToBetaAndV3("auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod());
         }
 
         private void concurrency() {
-            both("lock/lock", LockGrpc.getLockMethod());
-            both("lock/unlock", LockGrpc.getUnlockMethod());
-            both("election/campaign", ElectionGrpc.getCampaignMethod());
-            both("election/proclaim", ElectionGrpc.getProclaimMethod());
-            both("election/leader", ElectionGrpc.getLeaderMethod());
-            both("election/observe", ElectionGrpc.getObserveMethod());
-            both("election/resign", ElectionGrpc.getResignMethod());
+            addToBetaAndV3("lock/lock", LockGrpc.getLockMethod());
+            addToBetaAndV3("lock/unlock", LockGrpc.getUnlockMethod());
+            addToBetaAndV3("election/campaign", ElectionGrpc.getCampaignMethod());
+            addToBetaAndV3("election/proclaim", ElectionGrpc.getProclaimMethod());
+            addToBetaAndV3("election/leader", ElectionGrpc.getLeaderMethod());
+            addToBetaAndV3("election/observe", ElectionGrpc.getObserveMethod());
+            addToBetaAndV3("election/resign", ElectionGrpc.getResignMethod());
         }
     }
 }

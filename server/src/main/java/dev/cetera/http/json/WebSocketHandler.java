@@ -46,7 +46,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
 
     /// Creates the handler for an upgrade request.
     ///
-    /// @param request a request that satisfies [#isAskedFor] and [#canBe]
+    /// @param request a request that satisfies [#isUpgradeRequest] and [#canUpgrade]
     WebSocketHandler(Gateway.CallContext callContext, Route<?> route, HttpRequest request) {
         this.callContext = callContext;
         this.route = route;
@@ -54,13 +54,13 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     }
 
     /// Returns whether the client requests a WebSocket upgrade.
-    static boolean isAskedFor(HttpRequest request) {
+    static boolean isUpgradeRequest(HttpRequest request) {
         return request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true)
                 && request.headers().containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true);
     }
 
     /// Returns whether the upgrade is possible: a GET over HTTP/1.x, with a key and WebSocket version 13.
-    static boolean canBe(ChannelHandlerContext ctx, HttpRequest request) {
+    static boolean canUpgrade(ChannelHandlerContext ctx, HttpRequest request) {
         return ctx.pipeline().get(HttpServerCodec.class) != null
                 && request.method().equals(HttpMethod.GET)
                 && VERSION.equals(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))
@@ -80,15 +80,15 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
                 Unpooled.EMPTY_BUFFER,
                 request.headers(),
                 EmptyHttpHeaders.INSTANCE);
-        var told = DefaultHttpHeadersFactory.headersFactory().newHeaders();
+        var responseHeaders = DefaultHttpHeadersFactory.headersFactory().newHeaders();
         if (protocol().startsWith(BEARER)) {
-            told.set(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, BEARER);
+            responseHeaders.set(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, BEARER);
         }
         var _ = new WebSocketServerHandshaker13(request.uri(), null, config)
-                .handshake(ctx.channel(), head, told, ctx.newPromise());
-        var begun = new GatewayCall<>(ctx, callContext, route, new WebSocketResponseSink(ctx));
-        gatewayCall = begun;
-        begun.begin(headers(), 0);
+                .handshake(ctx.channel(), head, responseHeaders, ctx.newPromise());
+        var newCall = new GatewayCall<>(ctx, callContext, route, new WebSocketResponseSink(ctx));
+        gatewayCall = newCall;
+        newCall.begin(headers(), 0);
     }
 
     private String protocol() {
@@ -147,16 +147,16 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
 
     /// Passes a data frame to the call. A single-request call ignores everything after its first message.
     private void payload(WebSocketFrame frame) {
-        take(frame.content());
+        forward(frame.content());
         if (frame.isFinalFragment()) {
-            take(Unpooled.wrappedBuffer(new byte[] {'\n'}));
+            forward(Unpooled.wrappedBuffer(new byte[] {'\n'}));
         }
     }
 
-    private void take(ByteBuf bytes) {
-        var under = gatewayCall;
-        if (under != null && under.wantsMore()) {
-            under.content(bytes, false);
+    private void forward(ByteBuf bytes) {
+        var current = gatewayCall;
+        if (current != null && current.wantsMore()) {
+            current.content(bytes, false);
         }
     }
 
@@ -170,20 +170,20 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        cut();
+        abort();
         ctx.fireChannelInactive();
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
-        cut();
+        abort();
     }
 
-    private void cut() {
-        var under = gatewayCall;
+    private void abort() {
+        var current = gatewayCall;
         gatewayCall = null;
-        if (under != null) {
-            under.cut();
+        if (current != null) {
+            current.abort();
         }
         ReferenceCountUtil.release(ping);
         ping = null;

@@ -14,7 +14,7 @@ import java.util.Map;
 final class WebSocketResponseSink implements ResponseSink {
     private final ChannelHandlerContext ctx;
     private boolean begun;
-    private boolean over;
+    private boolean ended;
 
     /// Whether part of a line has been sent, so that the next frame is a continuation.
     private boolean inLine;
@@ -30,7 +30,7 @@ final class WebSocketResponseSink implements ResponseSink {
 
     @Override
     public boolean isOver() {
-        return over;
+        return ended;
     }
 
     @Override
@@ -64,7 +64,7 @@ final class WebSocketResponseSink implements ResponseSink {
 
     @Override
     public void end(Map<String, String> trailers) {
-        over = true;
+        ended = true;
         if (inLine) {
             fragment(ctx.alloc().buffer(0), true);
         }

@@ -48,14 +48,14 @@ record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
         }
         var reader = new JsonReader(new StringReader(json));
         reader.setStrictness(Strictness.STRICT);
-        JsonElement asked;
+        JsonElement parsed;
         try {
-            asked = JsonParser.parseReader(reader);
+            parsed = JsonParser.parseReader(reader);
         } catch (JsonParseException malformed) {
             return null;
         }
-        if (!(asked instanceof JsonObject object)) {
-            return asked.isJsonNull() ? "" : null;
+        if (!(parsed instanceof JsonObject object)) {
+            return parsed.isJsonNull() ? "" : null;
         }
         var level = "";
         for (var field : object.entrySet()) {

@@ -42,15 +42,15 @@ final class PprofEndpoint implements Handler {
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        var _ = Thread.ofVirtual().name("profile").start(() -> reply.accept(page(request)));
+        var _ = Thread.ofVirtual().name("profile").start(() -> reply.accept(handle(request)));
     }
 
-    private Response page(Request request) {
+    private Response handle(Request request) {
         try {
             return switch (request.path().substring(ROOT.length())) {
                 case "" -> Response.of(200, "text/html; charset=utf-8", INDEX);
                 case "cmdline" -> Response.text(200, String.join("\0", commandLine()));
-                case "goroutine" -> Response.text(200, diagnose("threadPrint", "-l"));
+                case "goroutine" -> Response.text(200, runDiagnosticCommand("threadPrint", "-l"));
                 case "heap", "allocs" -> Response.text(200, heap(request));
                 case "profile" -> profile(request);
                 default -> Response.error(404, "Unknown profile").with("X-Go-Pprof", "1");
@@ -79,26 +79,26 @@ final class PprofEndpoint implements Handler {
 
     private static String heap(Request request) throws JMException {
         boolean collect = !parameter(request, "gc", "0").equals("0");
-        return collect ? diagnose("gcClassHistogram") : diagnose("gcClassHistogram", "-all");
+        return collect ? runDiagnosticCommand("gcClassHistogram") : runDiagnosticCommand("gcClassHistogram", "-all");
     }
 
     /// Runs a JVM diagnostic command, as `jcmd` does.
-    private static String diagnose(String command, String... arguments) throws JMException {
-        var answer = ManagementFactory.getPlatformMBeanServer()
+    private static String runDiagnosticCommand(String command, String... arguments) throws JMException {
+        var output = ManagementFactory.getPlatformMBeanServer()
                 .invoke(
                         new ObjectName("com.sun.management:type=DiagnosticCommand"),
                         command,
                         new Object[] {arguments},
                         new String[] {String[].class.getName()});
-        return String.valueOf(answer);
+        return String.valueOf(output);
     }
 
     private Response profile(Request request) throws IOException, ParseException, InterruptedException {
-        var asked = parameter(request, "seconds", String.valueOf(DEFAULT_SECONDS));
-        if (!asked.matches("[0-9]{1,4}")) {
-            return Response.error(400, "seconds=" + asked + " is not a valid number of seconds");
+        var requested = parameter(request, "seconds", String.valueOf(DEFAULT_SECONDS));
+        if (!requested.matches("[0-9]{1,4}")) {
+            return Response.error(400, "seconds=" + requested + " is not a valid number of seconds");
         }
-        long seconds = asked.equals("0") ? DEFAULT_SECONDS : Math.min(MAX_SECONDS, Long.parseLong(asked));
+        long seconds = requested.equals("0") ? DEFAULT_SECONDS : Math.min(MAX_SECONDS, Long.parseLong(requested));
         if (!recording.compareAndSet(false, true)) {
             return Response.error(500, "Could not create the profile: another one is in progress");
         }

@@ -74,55 +74,55 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             return;
         }
         var excluded = request.parameters("exclude");
-        var asked = checks.stream()
+        var selected = checks.stream()
                 .filter(check -> single || !excluded.contains(check.toString()))
                 .filter(check -> single || check != Check.NON_LEARNER || Feature.NON_LEARNER_CHECK.in(node.release()))
                 .toList();
-        if (!asked.contains(Check.LINEARIZABLE_READ)) {
-            reply.accept(reply(request, asked, null));
+        if (!selected.contains(Check.LINEARIZABLE_READ)) {
+            reply.accept(reply(request, selected, null));
             return;
         }
         node.linearize(new Callback<>() {
             @Override
             public void done(Long revision) {
-                reply.accept(reply(request, asked, null));
+                reply.accept(reply(request, selected, null));
             }
 
             @Override
             public void refused(Refusal why) {
-                reply.accept(reply(request, asked, why));
+                reply.accept(reply(request, selected, why));
             }
         });
     }
 
     /// Evaluates the checks and returns the response.
     ///
-    /// @param unread the error of the linearizable read, or null if it succeeded or was not attempted
-    private Response reply(Request request, List<Check> asked, @Nullable Refusal unread) {
-        var found = new ArrayList<String>();
+    /// @param readError the error of the linearizable read, or null if it succeeded or was not attempted
+    private Response reply(Request request, List<Check> selected, @Nullable Refusal readError) {
+        var lines = new ArrayList<String>();
         boolean passed = true;
-        for (var check : asked) {
-            var wrong = wrong(check, unread);
-            passed &= wrong == null;
-            metrics.probes.checked(type, check.toString(), wrong == null);
-            found.add(wrong == null ? "[+]" + check + " ok" : "[-]" + check + " failed: " + wrong);
+        for (var check : selected) {
+            var failure = failureOf(check, readError);
+            passed &= failure == null;
+            metrics.probes.checked(type, check.toString(), failure == null);
+            lines.add(failure == null ? "[+]" + check + " ok" : "[-]" + check + " failed: " + failure);
         }
         if (!passed) {
-            LOG.warning(request.path() + " error; " + String.join(", ", found) + " (status code 503)");
-            return Response.error(503, String.join("\n", found) + "\n");
+            LOG.warning(request.path() + " error; " + String.join(", ", lines) + " (status code 503)");
+            return Response.error(503, String.join("\n", lines) + "\n");
         }
         if (request.parameters("verbose").isEmpty()) {
-            found.clear();
+            lines.clear();
         }
-        found.add("ok\n");
-        return Response.text(200, String.join("\n", found)).with("X-Content-Type-Options", "nosniff");
+        lines.add("ok\n");
+        return Response.text(200, String.join("\n", lines)).with("X-Content-Type-Options", "nosniff");
     }
 
-    private @Nullable String wrong(Check check, @Nullable Refusal unread) {
+    private @Nullable String failureOf(Check check, @Nullable Refusal readError) {
         return switch (check) {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
             case SERIALIZABLE_READ -> null;
-            case LINEARIZABLE_READ -> unread == null ? null : unread.text();
+            case LINEARIZABLE_READ -> readError == null ? null : readError.text();
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;
         };
     }

@@ -105,7 +105,9 @@ final class AccessControl {
             return CompletableFuture.completedFuture(List.of());
         }
         var password = ByteString.copyFrom(credentials.substring(colon + 1), StandardCharsets.ISO_8859_1);
-        return passwords.matches(user.password(), password).thenApply(right -> right ? user.roleNames() : List.of());
+        return passwords
+                .matches(user.password(), password)
+                .thenApply(matches -> matches ? user.roleNames() : List.of());
     }
 
     /// Returns `user:password` with one character per byte, or an empty string.

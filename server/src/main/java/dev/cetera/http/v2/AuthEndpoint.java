@@ -39,10 +39,10 @@ final class AuthEndpoint {
             return CompletableFuture.completedFuture(Reply.json(200, json + "\n"));
         }
         if (call.method().equals("DELETE")) {
-            return logged(call, collection.delete(name).thenApply(_ -> Reply.json(200, "")));
+            return logChange(call, collection.delete(name).thenApply(_ -> Reply.json(200, "")));
         }
         try {
-            return logged(call, collection.put(name, JsonFields.parse(call.body(), "struct")));
+            return logChange(call, collection.put(name, JsonFields.parse(call.body(), "struct")));
         } catch (IllegalArgumentException _) {
             throw new V2Exception(400, "Invalid JSON in request body.");
         }
@@ -59,7 +59,7 @@ final class AuthEndpoint {
             }
             return enable ? enable() : keys.setEnabled(false);
         });
-        return logged(call, changed.thenApply(_ -> Reply.json(200, "")));
+        return logChange(call, changed.thenApply(_ -> Reply.json(200, "")));
     }
 
     private CompletableFuture<Void> enable() {
@@ -71,7 +71,7 @@ final class AuthEndpoint {
                 : keys.setEnabled(true);
     }
 
-    private static CompletableFuture<Reply> logged(V2Call call, CompletableFuture<Reply> change) {
+    private static CompletableFuture<Reply> logChange(V2Call call, CompletableFuture<Reply> change) {
         return change.thenApply(reply -> {
             var path = call.path().substring(0, Math.min(call.path().length(), MAX_LOGGED_CHARS));
             LOG.info("changed v2 auth: " + call.method() + " " + GoStrconv.quote(path));

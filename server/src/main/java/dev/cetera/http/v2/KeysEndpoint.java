@@ -29,7 +29,7 @@ final class KeysEndpoint {
     }
 
     CompletableFuture<Reply> serve(V2Call call) {
-        long began = time.nanos();
+        long startNanos = time.nanos();
         var parsed = KeysRequest.parse(call, time.unixNanos());
         var request = parsed.request();
         var key = call.path().substring(KeysRequest.PREFIX.length());
@@ -45,7 +45,7 @@ final class KeysEndpoint {
                             .thenApply(outcome -> reply(outcome, parsed.noValueOnSuccess()))
                             .exceptionally(KeysEndpoint::failure)
                             .thenApply(reply -> {
-                                metrics.completed(method, reply.status(), time.nanos() - began);
+                                metrics.completed(method, reply.status(), time.nanos() - startNanos);
                                 return reply;
                             });
                 })

@@ -133,12 +133,12 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
         return bool(form, name, "\"" + name + "\"");
     }
 
-    private static boolean bool(Form form, String name, String shown) {
+    private static boolean bool(Form form, String name, String displayName) {
         var value = form.get(name);
         try {
             return value != null && GoStrconv.parseBool(value.toStringUtf8());
         } catch (IllegalArgumentException _) {
-            throw new V2Exception(Code.INVALID_FIELD, "invalid value for " + shown);
+            throw new V2Exception(Code.INVALID_FIELD, "invalid value for " + displayName);
         }
     }
 }

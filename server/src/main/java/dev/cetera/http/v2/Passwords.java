@@ -58,9 +58,9 @@ final class Passwords {
     synchronized CompletableFuture<Boolean> matches(String hash, ByteString password) {
         var stored = ByteString.copyFromUtf8(hash);
         var key = digest(stored, password);
-        var known = checks.get(key);
-        if (known != null) {
-            return known;
+        var cached = checks.get(key);
+        if (cached != null) {
+            return cached;
         }
         var check = this.<Boolean>limited(callback -> node.v2().checkPassword(stored, GoString.of(password), callback));
         checks.put(key, check);
@@ -69,13 +69,13 @@ final class Passwords {
         }
         var _ = check.whenComplete((matched, _) -> {
             if (!Boolean.TRUE.equals(matched)) {
-                forget(key);
+                evict(key);
             }
         });
         return check;
     }
 
-    private synchronized void forget(ByteString key) {
+    private synchronized void evict(ByteString key) {
         checks.remove(key);
     }
 

@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 /// channel is writable, so it neither delays other connections nor accumulates in memory. An idle watch has no timeout.
 /// Confined to the event loop.
 final class ReplyWriter {
-    private static final int PIECE_CHARS = 16 << 10;
+    private static final int CHUNK_CHARS = 16 << 10;
 
     private final ChannelHandlerContext ctx;
     private final HttpResponseSink sink;
     private final boolean isHead;
     private final MemoryBudget streams;
     private final long headBytes;
-    private final ConnectionDeadline stalled;
+    private final ConnectionDeadline stallDeadline;
     private @Nullable Body body;
     private @Nullable V2Watcher watcher;
     private @Nullable Reservation reservation;
@@ -48,7 +48,7 @@ final class ReplyWriter {
         this.isHead = request.method().equals(HttpMethod.HEAD);
         this.streams = streams;
         this.headBytes = headBytes;
-        this.stalled = new ConnectionDeadline(stallMillis);
+        this.stallDeadline = new ConnectionDeadline(stallMillis);
     }
 
     void sendContinue() {
@@ -82,7 +82,7 @@ final class ReplyWriter {
 
     private void writeBody(Reply reply) {
         var text = new StringBuilder();
-        reply.body().drainTo(text, PIECE_CHARS);
+        reply.body().drainTo(text, CHUNK_CHARS);
         if (reply.body().isEmpty()) {
             sink.all(reply.status(), reply.headers(), encode(text));
             return;
@@ -118,11 +118,11 @@ final class ReplyWriter {
         if (body != null && !scheduled) {
             scheduled = true;
             // Unlike an executed task, a scheduled one waits until the event loop has polled its other channels.
-            var _ = ctx.executor().schedule(this::writePiece, 0, TimeUnit.NANOSECONDS);
+            var _ = ctx.executor().schedule(this::writeChunk, 0, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void writePiece() {
+    private void writeChunk() {
         scheduled = false;
         var pending = body;
         if (pending == null || isBlocked()) {
@@ -135,7 +135,7 @@ final class ReplyWriter {
         }
         if (!pending.isEmpty()) {
             var text = new StringBuilder();
-            pending.drainTo(text, PIECE_CHARS);
+            pending.drainTo(text, CHUNK_CHARS);
             sink.piece(encode(text));
             resume();
         } else if (watcher == null || watcher.isFinished()) {
@@ -148,9 +148,9 @@ final class ReplyWriter {
         boolean wasBlocked = blocked;
         blocked = !ctx.channel().isWritable();
         if (!blocked) {
-            stalled.stop();
+            stallDeadline.stop();
         } else if (!wasBlocked) {
-            stalled.start(ctx);
+            stallDeadline.start(ctx);
         }
         return blocked;
     }
@@ -163,7 +163,7 @@ final class ReplyWriter {
     void close() {
         closed = true;
         body = null;
-        stalled.stop();
+        stallDeadline.stop();
         closeWatcher();
     }
 

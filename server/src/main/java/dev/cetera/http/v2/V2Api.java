@@ -130,21 +130,21 @@ public final class V2Api {
 
     private CompletableFuture<Reply> keys(V2Call call, KeysEndpoint keys) {
         call.requireMethod("HEAD", "GET", "PUT", "POST", "DELETE");
-        return identified(() -> keys.serve(call));
+        return serveWithClusterId(() -> keys.serve(call));
     }
 
     private CompletableFuture<Reply> members(V2Call call, MembersEndpoint members) {
         call.requireMethod("GET", "POST", "DELETE", "PUT");
         return call.isRead()
-                ? identified(() -> members.serve(call))
-                : access.requireRoot(call).thenCompose(_ -> identified(() -> members.serve(call)));
+                ? serveWithClusterId(() -> members.serve(call))
+                : access.requireRoot(call).thenCompose(_ -> serveWithClusterId(() -> members.serve(call)));
     }
 
     private CompletableFuture<Reply> authSwitch(V2Call call, AuthEndpoint auth) {
         call.requireMethod("GET", "PUT", "DELETE");
         return call.isRead()
-                ? identified(() -> auth.serveSwitch(call))
-                : access.requireAdministrator(call).thenCompose(_ -> identified(() -> auth.serveSwitch(call)));
+                ? serveWithClusterId(() -> auth.serveSwitch(call))
+                : access.requireAdministrator(call).thenCompose(_ -> serveWithClusterId(() -> auth.serveSwitch(call)));
     }
 
     /// Serves users or roles on a virtual thread, because listing them may parse every user and role.
@@ -160,10 +160,11 @@ public final class V2Api {
         }
         return access.requireAdministrator(call)
                 .thenComposeAsync(
-                        _ -> identified(() -> AuthEndpoint.serve(call, collection, name)), Thread::startVirtualThread);
+                        _ -> serveWithClusterId(() -> AuthEndpoint.serve(call, collection, name)),
+                        Thread::startVirtualThread);
     }
 
-    private CompletableFuture<Reply> identified(Supplier<CompletableFuture<Reply>> endpoint) {
+    private CompletableFuture<Reply> serveWithClusterId(Supplier<CompletableFuture<Reply>> endpoint) {
         return attempt(endpoint).thenApply(this::withClusterId);
     }
 

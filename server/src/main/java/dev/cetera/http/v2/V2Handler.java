@@ -70,19 +70,19 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
 
     private boolean begin(ChannelHandlerContext ctx, HttpRequest request) {
         var target = request.uri();
-        var served = api.get();
-        if (served == null
+        var v2Api = api.get();
+        if (v2Api == null
                 || !target.startsWith("/v2/")
                 || request.decoderResult().isFailure()) {
             return false;
         }
         var parts = target.split("\\?", 2);
         var path = RawText.of(PercentEncoding.decode(bytes(parts[0]), false));
-        var route = served.route(path);
+        var route = v2Api.route(path);
         if (route == null) {
             return false;
         }
-        exchange = new Exchange(ctx, served, route, request, path, bytes(parts.length > 1 ? parts[1] : ""));
+        exchange = new Exchange(ctx, v2Api, route, request, path, bytes(parts.length > 1 ? parts[1] : ""));
         exchange.begin();
         return true;
     }
@@ -115,7 +115,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
     /// One request, from its headers to the end of its response.
     private final class Exchange {
         private final ChannelHandlerContext ctx;
-        private final V2Api served;
+        private final V2Api v2Api;
         private final V2Api.Route route;
         private final HttpRequest head;
         private final String path;
@@ -131,13 +131,13 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
 
         Exchange(
                 ChannelHandlerContext ctx,
-                V2Api served,
+                V2Api v2Api,
                 V2Api.Route route,
                 HttpRequest head,
                 String path,
                 ByteString query) {
             this.ctx = ctx;
-            this.served = served;
+            this.v2Api = v2Api;
             this.route = route;
             this.head = head;
             this.path = path;
@@ -208,7 +208,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
             }
             var call = new V2Call(head.method().name(), path, query, head.headers(), body, commonName());
             release();
-            var _ = served.serve(route, call).thenAccept(reply -> {
+            var _ = v2Api.serve(route, call).thenAccept(reply -> {
                 reservation.release();
                 try {
                     ctx.executor().execute(() -> write(reply));
@@ -219,13 +219,13 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         }
 
         private void write(Reply reply) {
-            writer.write(reply, () -> served.refuse(route, Refusal.TOO_MANY_REQUESTS));
+            writer.write(reply, () -> v2Api.refuse(route, Refusal.TOO_MANY_REQUESTS));
         }
 
         private void refuse(Refusal why) {
             if (receiving) {
                 stopReceiving();
-                write(served.refuse(route, why));
+                write(v2Api.refuse(route, why));
             }
         }
 
@@ -244,7 +244,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         /// Returns the common name of the client's leaf certificate. etcd also tries the issuers, which lets
         /// every certificate of a CA act as a user with the CA's name.
         private @Nullable String commonName() {
-            var session = served.certificatesNameUsers() ? TlsState.session(ctx.channel()) : null;
+            var session = v2Api.certificatesNameUsers() ? TlsState.session(ctx.channel()) : null;
             try {
                 return session != null && session.getPeerCertificates()[0] instanceof X509Certificate leaf
                         ? CommonName.of(leaf)

@@ -12,9 +12,9 @@ import java.util.Queue;
 /// A complete response that is too large for grpc-java to buffer, handed out in chunks as the client reads. Chunks are
 /// requested one at a time, from any thread.
 final class BufferedResponse implements ChunkedResponseSink.Source {
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
 
-    private final Queue<byte[]> pieces;
+    private final Queue<byte[]> chunks;
     private final Runnable whenGone;
     private final Runnable whenSent;
 
@@ -24,21 +24,21 @@ final class BufferedResponse implements ChunkedResponseSink.Source {
     /// @param whenGone run when the chunks have been released
     /// @param whenSent closes the call
     BufferedResponse(InputStream message, int size, Runnable whenGone, Runnable whenSent) {
-        var cut = new ChunkingStream(size);
+        var chunker = new ChunkingStream(size);
         try {
-            int _ = ((Drainable) message).drainTo(cut);
+            int _ = ((Drainable) message).drainTo(chunker);
         } catch (IOException impossible) {
             throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
         }
-        this.pieces = cut.pieces;
+        this.chunks = chunker.chunks;
         this.whenGone = whenGone;
         this.whenSent = whenSent;
     }
 
     @Override
     public void next(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
-        var piece = pieces.remove();
-        chunkConsumer.piece(piece, piece.length, pieces.isEmpty());
+        var chunk = chunks.remove();
+        chunkConsumer.piece(chunk, chunk.length, chunks.isEmpty());
     }
 
     @Override
@@ -49,19 +49,19 @@ final class BufferedResponse implements ChunkedResponseSink.Source {
 
     @Override
     public void dropped() {
-        pieces.clear();
+        chunks.clear();
         whenGone.run();
     }
 
     /// Fills arrays of a fixed size, and a last one with the remainder. Confined to the constructor.
     private static final class ChunkingStream extends OutputStream {
-        final Queue<byte[]> pieces = new ArrayDeque<>();
-        private long left;
-        private byte[] piece = {};
+        final Queue<byte[]> chunks = new ArrayDeque<>();
+        private long remainingBytes;
+        private byte[] chunk = {};
         private int filled;
 
         ChunkingStream(long size) {
-            left = size;
+            remainingBytes = size;
         }
 
         @Override
@@ -74,14 +74,14 @@ final class BufferedResponse implements ChunkedResponseSink.Source {
             int at = offset;
             int rest = length;
             while (rest > 0) {
-                if (filled == piece.length) {
-                    piece = new byte[(int) Math.min(PIECE_BYTES, left)];
-                    pieces.add(piece);
-                    left -= piece.length;
+                if (filled == chunk.length) {
+                    chunk = new byte[(int) Math.min(CHUNK_BYTES, remainingBytes)];
+                    chunks.add(chunk);
+                    remainingBytes -= chunk.length;
                     filled = 0;
                 }
-                int part = Math.min(rest, piece.length - filled);
-                System.arraycopy(from, at, piece, filled, part);
+                int part = Math.min(rest, chunk.length - filled);
+                System.arraycopy(from, at, chunk, filled, part);
                 filled += part;
                 at += part;
                 rest -= part;

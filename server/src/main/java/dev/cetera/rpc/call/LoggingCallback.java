@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, long slowNanos, Callback<A> answer)
         implements Callback<A> {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
-    private static final DateTimeFormatter MOMENT =
+    private static final DateTimeFormatter START_TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS xx zzz", Locale.ROOT);
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT);
@@ -48,23 +48,23 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
 
     @Override
     public void done(A value) {
-        tell(value);
+        log(value);
         answer.done(value);
     }
 
     @Override
     public void refused(Refusal why) {
-        tell(why);
+        log(why);
         answer.refused(why);
     }
 
-    private void tell(Object response) {
-        long took = System.nanoTime() - began;
-        boolean slow = took > slowNanos && WARNINGS.admit(System.nanoTime());
+    private void log(Object response) {
+        long elapsedNanos = System.nanoTime() - began;
+        boolean slow = elapsedNanos > slowNanos && WARNINGS.admit(System.nanoTime());
         if (!slow && !LOG.isDebug()) {
             return;
         }
-        var start = ZonedDateTime.now(ZoneId.systemDefault()).minusNanos(took);
+        var start = ZonedDateTime.now(ZoneId.systemDefault()).minusNanos(elapsedNanos);
         var address =
                 Objects.toString(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "No remote client info.");
         var remote = address.substring(address.indexOf('/') + 1);
@@ -73,15 +73,15 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
         var content = RequestFormatter.shown(request);
         LOG.log(
                 slow ? LogLevel.WARNING : LogLevel.DEBUG,
-                "start time = " + MOMENT.format(start)
-                        + ", time spent = " + GoDuration.text(took)
+                "start time = " + START_TIME.format(start)
+                        + ", time spent = " + GoDuration.text(elapsedNanos)
                         + ", remote = " + remote
                         + ", response type = " + method
                         + ", " + figures.text()
                         + ", request content = " + content,
                 LogEvent.of("request stats")
                         .with("start time", TIMESTAMP.format(start))
-                        .withDuration("time spent", took)
+                        .withDuration("time spent", elapsedNanos)
                         .with("remote", remote)
                         .with("response type", method)
                         .with("request count", figures.requests())
@@ -93,26 +93,27 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
 
     /// Returns the counts and sizes that etcd logs, which are -1 for requests other than KV reads and writes.
     private Figures figures(Object response) {
-        long asked = request.getSerializedSize();
-        long told = response instanceof RangeEncoder found
+        long requestSize = request.getSerializedSize();
+        long responseSize = response instanceof RangeEncoder found
                 ? found.size()
                 : response instanceof Message message ? message.getSerializedSize() : 0;
         return switch (request) {
             case RangeRequest _ ->
                 new Figures(
                         0,
-                        asked,
+                        requestSize,
                         response instanceof RangeEncoder it ? it.answer().count() : 0,
-                        told);
-            case PutRequest _ -> new Figures(1, asked, 0, told);
+                        responseSize);
+            case PutRequest _ -> new Figures(1, requestSize, 0, responseSize);
             case DeleteRangeRequest _ ->
-                new Figures(0, asked, response instanceof DeleteRangeResponse it ? it.getDeleted() : 0, told);
+                new Figures(
+                        0, requestSize, response instanceof DeleteRangeResponse it ? it.getDeleted() : 0, responseSize);
             case TxnRequest txn -> {
                 boolean succeeded = response instanceof TxnResponse it && it.getSucceeded();
                 var done = succeeded ? txn.getSuccessList() : txn.getFailureList();
                 long size =
                         done.stream().mapToLong(RequestOp::getSerializedSize).sum();
-                yield new Figures(done.size(), size, 0, told);
+                yield new Figures(done.size(), size, 0, responseSize);
             }
             default -> new Figures(-1, -1, -1, -1);
         };

@@ -138,17 +138,17 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
         }
 
         private InputStream copied() throws IOException {
-            var there = copy;
-            if (there == null) {
+            var current = copy;
+            if (current == null) {
                 var out = new ByteArrayOutputStream(size);
                 if (reply != null) {
                     reply.writeTo(out);
                     reply = null;
                 }
-                there = new ByteArrayInputStream(out.toByteArray());
-                copy = there;
+                current = new ByteArrayInputStream(out.toByteArray());
+                copy = current;
             }
-            return there;
+            return current;
         }
     }
 }

@@ -15,7 +15,7 @@ public final class StreamIdleTimeout {
 
     private final long millis;
     private final Runnable whenLost;
-    private @Nullable CompletableFuture<Boolean> limit;
+    private @Nullable CompletableFuture<Boolean> timer;
 
     /// Creates a stopped timer.
     ///
@@ -27,9 +27,9 @@ public final class StreamIdleTimeout {
 
     /// Starts the timer, unless it is already running.
     public void begin() {
-        if (limit == null && millis != RpcLimits.FOR_EVER) {
-            limit = new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
-            var _ = limit.thenAccept(lost -> {
+        if (timer == null && millis != RpcLimits.FOR_EVER) {
+            timer = new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
+            var _ = timer.thenAccept(lost -> {
                 if (lost) {
                     whenLost.run();
                 }
@@ -39,9 +39,9 @@ public final class StreamIdleTimeout {
 
     /// Stops the timer, because the client has read something or nothing is left to send.
     public void end() {
-        if (limit != null) {
-            var _ = limit.complete(false);
-            limit = null;
+        if (timer != null) {
+            var _ = timer.complete(false);
+            timer = null;
         }
     }
 }

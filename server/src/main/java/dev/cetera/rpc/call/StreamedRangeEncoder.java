@@ -17,9 +17,9 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
     private final StreamedRange rest;
     private final Runnable whenSent;
     /// The size of the fields before and after the key-values.
-    private final int aroundBytes;
+    private final int envelopeBytes;
 
-    private long left;
+    private long remainingBytes;
     private boolean begun;
 
     /// Creates the encoder of one response.
@@ -29,8 +29,8 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
         this.reply = reply;
         this.rest = rest;
         this.whenSent = whenSent;
-        this.left = rest.bytes();
-        this.aroundBytes = Math.toIntExact(reply.size() - left);
+        this.remainingBytes = rest.bytes();
+        this.envelopeBytes = Math.toIntExact(reply.size() - remainingBytes);
     }
 
     @Override
@@ -53,12 +53,12 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
     }
 
     private void encode(List<KeyValue> kvs, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
-        int listed = 0;
+        int kvBytes = 0;
         for (var kv : kvs) {
-            listed += kv.listedBytes();
+            kvBytes += kv.listedBytes();
         }
-        left -= listed;
-        var piece = new byte[listed + aroundBytes];
+        remainingBytes -= kvBytes;
+        var piece = new byte[kvBytes + envelopeBytes];
         var coded = CodedOutputStream.newInstance(piece);
         try {
             if (!begun) {
@@ -66,13 +66,13 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
                 reply.writeBeginning(coded);
             }
             RangeEncoder.writeList(coded, kvs);
-            if (left == 0) {
+            if (remainingBytes == 0) {
                 reply.writeEnd(coded);
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException("the chunk exceeds its computed size", impossible);
         }
-        chunkConsumer.piece(piece, coded.getTotalBytesWritten(), left == 0);
+        chunkConsumer.piece(piece, coded.getTotalBytesWritten(), remainingBytes == 0);
     }
 
     @Override

@@ -90,16 +90,17 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         /// Returns the memory that grpc-java needs for a response. Serialization needs the size anyway, so this
         /// adds little cost.
-        private static int size(Object answer) {
-            int size =
-                    answer instanceof RangeEncoder reply ? (int) reply.size() : ((Message) answer).getSerializedSize();
+        private static int size(Object response) {
+            int size = response instanceof RangeEncoder reply
+                    ? (int) reply.size()
+                    : ((Message) response).getSerializedSize();
             return Math.max(LEAST_BYTES, size);
         }
 
         /// Returns whether a response is too large for grpc-java to buffer, and must be sent in chunks.
         /// [dev.cetera.rpc.service.Services] declares the methods that allow this.
-        private boolean isTooLong(Object answer, int size) {
-            return (answer instanceof TxnResponse || answer instanceof DeleteRangeResponse)
+        private boolean needsChunking(Object response, int size) {
+            return (response instanceof TxnResponse || response instanceof DeleteRangeResponse)
                     && size > Math.max(LEAST_BYTES, node.room().freeBytes());
         }
 
@@ -108,7 +109,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             memory.release();
             var rest = value instanceof RangeEncoder reply ? reply.rest() : null;
             if (rest != null) {
-                sendLong((RangeEncoder) value, rest);
+                sendStreamed((RangeEncoder) value, rest);
                 return;
             }
             if (call.isCancelled()) {
@@ -119,8 +120,8 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 return;
             }
             int size = size(value);
-            if (isTooLong(value, size) && outlet instanceof DirectConnection && stream != 0) {
-                sendHeld(value, size, outlet);
+            if (needsChunking(value, size) && outlet instanceof DirectConnection && stream != 0) {
+                sendBuffered(value, size, outlet);
                 return;
             }
             if (size > LEAST_BYTES && value instanceof RangeEncoder && outlet.isOverloaded()) {
@@ -148,7 +149,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         /// Sends a large transaction or delete response in chunks, and charges it to the response budget until
         /// it has been sent.
-        private void sendHeld(A value, int size, ChunkedResponseSink to) {
+        private void sendBuffered(A value, int size, ChunkedResponseSink to) {
             var budget = node.room();
             if (!budget.tryTake(size)) {
                 refused(Refusal.ANSWER_TOO_LARGE);
@@ -163,7 +164,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                             message, size, () -> budget.giveBack(size), () -> call.close(Status.OK, new Metadata())));
         }
 
-        private void sendLong(RangeEncoder reply, StreamedRange rest) {
+        private void sendStreamed(RangeEncoder reply, StreamedRange rest) {
             long size = reply.size();
             if (call.isCancelled()) {
                 rest.close();

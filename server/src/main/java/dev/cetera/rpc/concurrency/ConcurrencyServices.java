@@ -13,7 +13,7 @@ public final class ConcurrencyServices {
     ///
     /// @param calls the channel to the member's own services
     public static List<ServerServiceDefinition> definitions(InProcessChannel calls) {
-        var named = InProcessClient.inTheNameOfTheCaller(calls);
+        var named = InProcessClient.callerInterceptor(calls);
         return List.of(
                 ServerInterceptors.intercept(new LockService(), named),
                 ServerInterceptors.intercept(new ElectionService(), named));

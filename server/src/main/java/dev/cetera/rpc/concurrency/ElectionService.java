@@ -41,7 +41,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                     request.getValue(),
                                     Existing.REPLACE,
                                     NOT_LEADER);
-                            pendingCall.stands(new QueueWaiter(
+                            pendingCall.start(new QueueWaiter(
                                     calls,
                                     acquireRequest,
                                     new Outcome<>(

@@ -52,14 +52,14 @@ final class InProcessClient {
     }
 
     /// Returns an interceptor that gives each call a client with its caller's identity, available through [#current].
-    static ServerInterceptor inTheNameOfTheCaller(InProcessChannel calls) {
+    static ServerInterceptor callerInterceptor(InProcessChannel calls) {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                var identity = copied(headers, IDENTITY);
+                var identity = copyOf(headers, IDENTITY);
                 if (call.getMethodDescriptor().getType() == MethodType.SERVER_STREAMING) {
-                    identity.merge(copied(headers, HAS_LEADER));
+                    identity.merge(copyOf(headers, HAS_LEADER));
                 }
                 var inProcessClient = new InProcessClient(calls.as(identity, call.getAttributes()));
                 return Contexts.interceptCall(
@@ -68,7 +68,7 @@ final class InProcessClient {
         };
     }
 
-    private static Metadata copied(Metadata headers, String... names) {
+    private static Metadata copyOf(Metadata headers, String... names) {
         var copied = new Metadata();
         for (var name : names) {
             var key = Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
@@ -92,16 +92,16 @@ final class InProcessClient {
     record Outcome<A>(Consumer<A> done, Consumer<Status> failed) {}
 
     void txn(TxnRequest request, Outcome<TxnResponse> outcome) {
-        once(KVGrpc.getTxnMethod(), request, outcome);
+        unaryCall(KVGrpc.getTxnMethod(), request, outcome);
     }
 
     void range(RangeRequest request, Outcome<RangeResponse> outcome) {
-        once(KVGrpc.getRangeMethod(), request, outcome);
+        unaryCall(KVGrpc.getRangeMethod(), request, outcome);
     }
 
     void delete(ByteString key, Outcome<DeleteRangeResponse> outcome) {
         var request = DeleteRangeRequest.newBuilder().setKey(key).build();
-        once(KVGrpc.getDeleteRangeMethod(), request, outcome);
+        unaryCall(KVGrpc.getDeleteRangeMethod(), request, outcome);
     }
 
     /// Completes with the given lease ID, or grants a new lease if it is 0.
@@ -111,13 +111,13 @@ final class InProcessClient {
             return;
         }
         var request = LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build();
-        once(
+        unaryCall(
                 LeaseGrpc.getLeaseGrantMethod(),
                 request,
                 new Outcome<>(granted -> outcome.done().accept(granted.getID()), outcome.failed()));
     }
 
-    private <Q, A> void once(MethodDescriptor<Q, A> method, Q request, Outcome<A> outcome) {
+    private <Q, A> void unaryCall(MethodDescriptor<Q, A> method, Q request, Outcome<A> outcome) {
         var call = channel.newCall(method, CallOptions.DEFAULT);
         call.start(new UnaryListener<>(outcome), new Metadata());
         call.request(1);
@@ -128,7 +128,7 @@ final class InProcessClient {
     /// Receives the response or the error of a unary call.
     private static final class UnaryListener<A> extends ClientCall.Listener<A> {
         private final Outcome<A> outcome;
-        private @Nullable A answer;
+        private @Nullable A response;
 
         UnaryListener(Outcome<A> outcome) {
             this.outcome = outcome;
@@ -136,18 +136,18 @@ final class InProcessClient {
 
         @Override
         public void onMessage(A message) {
-            answer = message;
+            response = message;
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            var got = answer;
+            var received = response;
             if (!status.isOk()) {
                 outcome.failed().accept(status);
-            } else if (got == null) {
+            } else if (received == null) {
                 outcome.failed().accept(Status.UNKNOWN.withDescription("the call ended without a response"));
             } else {
-                outcome.done().accept(got);
+                outcome.done().accept(received);
             }
         }
     }
@@ -163,15 +163,16 @@ final class InProcessClient {
 
     /// Starts a watch. Each call to [Watch#next] delivers one response, and none is delivered before the first.
     /// `ended` receives the reason when the watch ends.
-    Watch watch(WatchCreateRequest.Builder what, Consumer<WatchResponse> responses, Consumer<Status> ended) {
+    Watch watch(WatchCreateRequest.Builder createRequest, Consumer<WatchResponse> responses, Consumer<Status> ended) {
         var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         var watchListener = new WatchListener(call, responses, ended);
         call.start(watchListener, new Metadata());
-        call.sendMessage(WatchRequest.newBuilder().setCreateRequest(what).build());
+        call.sendMessage(
+                WatchRequest.newBuilder().setCreateRequest(createRequest).build());
         return new Watch() {
             @Override
             public void stop() {
-                watchListener.over = true;
+                watchListener.finished = true;
                 call.cancel("the caller cancelled the request", null);
             }
 
@@ -187,7 +188,7 @@ final class InProcessClient {
         private final ClientCall<?, ?> call;
         private final Consumer<WatchResponse> responses;
         private final Consumer<Status> ended;
-        private volatile boolean over;
+        private volatile boolean finished;
 
         WatchListener(ClientCall<?, ?> call, Consumer<WatchResponse> responses, Consumer<Status> ended) {
             this.call = call;
@@ -197,19 +198,19 @@ final class InProcessClient {
 
         @Override
         public void onMessage(WatchResponse message) {
-            if (over) {
+            if (finished) {
                 return;
             }
             if (message.getCanceled()) {
-                over = true;
+                finished = true;
                 call.cancel("the watch ended", null);
-                ended.accept(why(message));
+                ended.accept(cancelStatus(message));
             } else {
                 responses.accept(message);
             }
         }
 
-        private static Status why(WatchResponse message) {
+        private static Status cancelStatus(WatchResponse message) {
             return message.getCompactRevision() != 0
                     ? Refusal.COMPACTED.status()
                     : Status.UNKNOWN.withDescription(message.getCancelReason());
@@ -217,8 +218,8 @@ final class InProcessClient {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            if (!over) {
-                over = true;
+            if (!finished) {
+                finished = true;
                 ended.accept(
                         status.isOk() ? Status.UNKNOWN.withDescription("lost watcher waiting for delete") : status);
             }

@@ -35,10 +35,10 @@ final class LeaderObserver {
 
     /// Whether the watch is paused until the client is ready.
     @GuardedBy("this")
-    private boolean behind;
+    private boolean paused;
 
     @GuardedBy("this")
-    private boolean over;
+    private boolean finished;
 
     LeaderObserver(InProcessClient calls, ByteString name, ServerCallStreamObserver<LeaderResponse> observer) {
         this.calls = calls;
@@ -49,21 +49,21 @@ final class LeaderObserver {
     }
 
     void begin() {
-        look();
+        findLeader();
     }
 
-    private void look() {
-        calls.range(QueueKeys.first(name), new Outcome<>(this::looked, this::end));
+    private void findLeader() {
+        calls.range(QueueKeys.first(name), new Outcome<>(this::onLeaderLookup, this::end));
     }
 
-    private void looked(RangeResponse found) {
+    private void onLeaderLookup(RangeResponse found) {
         if (found.getKvsCount() == 0) {
             var prefix = QueueKeys.prefix(name);
-            var what = WatchCreateRequest.newBuilder()
+            var request = WatchCreateRequest.newBuilder()
                     .setKey(prefix)
                     .setRangeEnd(QueueKeys.end(prefix))
                     .setStartRevision(found.getHeader().getRevision());
-            watch(what, this::someoneCame);
+            watch(request, this::onCandidateEvent);
         } else {
             follow(found.getHeader(), found.getKvs(0));
         }
@@ -71,26 +71,27 @@ final class LeaderObserver {
 
     /// Sends a leader to the client and starts watching its key.
     private void follow(ResponseHeader header, KeyValue leader) {
-        tell(header, leader);
-        var what = WatchCreateRequest.newBuilder().setKey(leader.getKey()).setStartRevision(header.getRevision() + 1);
-        watch(what, this::leaderChanged);
+        sendLeader(header, leader);
+        var request =
+                WatchCreateRequest.newBuilder().setKey(leader.getKey()).setStartRevision(header.getRevision() + 1);
+        watch(request, this::onLeaderEvent);
     }
 
-    private void watch(WatchCreateRequest.Builder what, Consumer<WatchResponse> responses) {
-        var begun = calls.watch(what, responses, this::end);
-        boolean late;
+    private void watch(WatchCreateRequest.Builder request, Consumer<WatchResponse> responses) {
+        var started = calls.watch(request, responses, this::end);
+        boolean alreadyFinished;
         synchronized (this) {
-            late = over;
-            watch = begun;
+            alreadyFinished = finished;
+            watch = started;
         }
-        if (late) {
-            begun.stop();
+        if (alreadyFinished) {
+            started.stop();
         } else {
             next();
         }
     }
 
-    private void someoneCame(WatchResponse response) {
+    private void onCandidateEvent(WatchResponse response) {
         for (var event : response.getEventsList()) {
             if (event.getType() == EventType.PUT) {
                 unwatch();
@@ -104,19 +105,19 @@ final class LeaderObserver {
         next();
     }
 
-    private void leaderChanged(WatchResponse response) {
+    private void onLeaderEvent(WatchResponse response) {
         for (var event : response.getEventsList()) {
             if (event.getType() == EventType.DELETE) {
                 unwatch();
-                look();
+                findLeader();
                 return;
             }
-            tell(response.getHeader(), event.getKv());
+            sendLeader(response.getHeader(), event.getKv());
         }
         next();
     }
 
-    private void tell(ResponseHeader header, KeyValue leader) {
+    private void sendLeader(ResponseHeader header, KeyValue leader) {
         if (!observer.isCancelled()) {
             observer.onNext(
                     LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
@@ -125,24 +126,24 @@ final class LeaderObserver {
 
     /// Requests the next watch response, now or when the client is ready.
     private void next() {
-        Watch on;
+        Watch active;
         synchronized (this) {
-            behind = !observer.isReady();
-            on = behind ? null : watch;
+            paused = !observer.isReady();
+            active = paused ? null : watch;
         }
-        if (on != null) {
-            on.next();
+        if (active != null) {
+            active.next();
         }
     }
 
     private void ready() {
-        Watch on;
+        Watch active;
         synchronized (this) {
-            on = behind ? watch : null;
-            behind = false;
+            active = paused ? watch : null;
+            paused = false;
         }
-        if (on != null) {
-            on.next();
+        if (active != null) {
+            active.next();
         }
     }
 
@@ -159,17 +160,17 @@ final class LeaderObserver {
 
     private void stop() {
         synchronized (this) {
-            over = true;
+            finished = true;
         }
         unwatch();
     }
 
     private void end(Status why) {
         synchronized (this) {
-            if (over) {
+            if (finished) {
                 return;
             }
-            over = true;
+            finished = true;
         }
         if (NO_LEADER.equals(why.getDescription())) {
             observer.onError(why.asRuntimeException());

@@ -30,7 +30,7 @@ final class LockService extends LockGrpc.LockImplBase {
                                     ByteString.EMPTY,
                                     Existing.KEEP,
                                     LOST);
-                            pendingCall.stands(new QueueWaiter(
+                            pendingCall.start(new QueueWaiter(
                                     calls,
                                     acquireRequest,
                                     new Outcome<>(

@@ -16,34 +16,34 @@ final class PendingCall<A> {
     private @Nullable QueueWaiter queueWaiter;
 
     @GuardedBy("this")
-    private boolean gone;
+    private boolean cancelled;
 
     /// Wraps a call's observer. Must be called before the service method returns.
     PendingCall(StreamObserver<A> observer) {
         this.observer = (ServerCallStreamObserver<A>) observer;
-        this.observer.setOnCancelHandler(this::leave);
+        this.observer.setOnCancelHandler(this::onCancel);
     }
 
-    private void leave() {
-        QueueWaiter left;
+    private void onCancel() {
+        QueueWaiter current;
         synchronized (this) {
-            gone = true;
-            left = queueWaiter;
+            cancelled = true;
+            current = queueWaiter;
         }
-        if (left != null) {
-            left.cancel();
+        if (current != null) {
+            current.cancel();
         }
     }
 
     /// Starts the waiter, unless the client has already cancelled.
-    void stands(QueueWaiter its) {
+    void start(QueueWaiter waiter) {
         synchronized (this) {
-            if (gone) {
+            if (cancelled) {
                 return;
             }
-            queueWaiter = its;
+            queueWaiter = waiter;
         }
-        its.begin();
+        waiter.begin();
     }
 
     void answer(A answer) {

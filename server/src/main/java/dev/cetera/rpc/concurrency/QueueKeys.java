@@ -83,7 +83,7 @@ final class QueueKeys {
     }
 
     /// Returns a put that rewrites an existing key with its current value and lease.
-    static RequestOp putAsItIs(ByteString key) {
+    static RequestOp touch(ByteString key) {
         var put = PutRequest.newBuilder().setKey(key).setIgnoreValue(true).setIgnoreLease(true);
         return RequestOp.newBuilder().setRequestPut(put).build();
     }

@@ -80,9 +80,9 @@ final class QueueWaiter {
                 .addSuccess(owner)
                 .addFailure(QueueKeys.op(QueueKeys.key(key)))
                 .addFailure(owner)
-                .addFailure(acquireRequest.existing() == Existing.REPLACE ? put : QueueKeys.putAsItIs(key))
+                .addFailure(acquireRequest.existing() == Existing.REPLACE ? put : QueueKeys.touch(key))
                 .build();
-        calls.txn(request, new Outcome<>(this::entered, outcome.failed()));
+        calls.txn(request, new Outcome<>(this::onKeyWritten, outcome.failed()));
     }
 
     /// Stops waiting, because the client has cancelled.
@@ -95,7 +95,7 @@ final class QueueWaiter {
         }
         if (stopped != null) {
             stopped.stop();
-            leave();
+            deleteKey();
         }
     }
 
@@ -106,39 +106,39 @@ final class QueueWaiter {
     /// Handles the result of writing the key. A cancelled call keeps an existing key that owns the lock if the
     /// client supplied the lease, because another call with that lease may have reported success. In all other
     /// cases it deletes the key.
-    private void entered(TxnResponse done) {
+    private void onKeyWritten(TxnResponse done) {
         entered = done.getHeader();
         revision = done.getSucceeded()
                 ? entered.getRevision()
                 : done.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
         var owner = done.getResponses(1).getResponseRange();
-        boolean has = owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == revision;
-        boolean mayBeAnothers = has && acquireRequest.ownsLease() && !done.getSucceeded();
-        if (isCancelled() && !mayBeAnothers) {
-            leave();
-        } else if (has) {
-            won(entered);
+        boolean isOwner = owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == revision;
+        boolean mayBeHeldByOtherCall = isOwner && acquireRequest.ownsLease() && !done.getSucceeded();
+        if (isCancelled() && !mayBeHeldByOtherCall) {
+            deleteKey();
+        } else if (isOwner) {
+            succeed(entered);
         } else {
-            look();
+            checkPredecessor();
         }
     }
 
-    private void won(ResponseHeader checked) {
+    private void succeed(ResponseHeader checked) {
         outcome.done().accept(new Acquired(acquireRequest.key(), revision, entered, checked));
     }
 
     /// Reads the predecessor and this contender's own key in one transaction.
-    private void look() {
+    private void checkPredecessor() {
         var request = TxnRequest.newBuilder()
                 .addSuccess(QueueKeys.op(QueueKeys.lastBefore(acquireRequest.name(), revision)))
                 .addSuccess(QueueKeys.op(QueueKeys.key(acquireRequest.key())))
                 .build();
-        calls.txn(request, new Outcome<>(this::looked, this::fail));
+        calls.txn(request, new Outcome<>(this::onPredecessorChecked, this::fail));
     }
 
-    private void looked(TxnResponse seen) {
+    private void onPredecessorChecked(TxnResponse seen) {
         if (isCancelled()) {
-            leave();
+            deleteKey();
             return;
         }
         var before = seen.getResponses(0).getResponseRange();
@@ -148,7 +148,7 @@ final class QueueWaiter {
         } else if (before.getKvsCount() > 0) {
             await(before.getKvs(0).getKey(), seen.getHeader().getRevision());
         } else if (own.getKvs(0).getModRevision() == entered.getRevision()) {
-            won(seen.getHeader());
+            succeed(seen.getHeader());
         } else {
             claim();
         }
@@ -159,14 +159,14 @@ final class QueueWaiter {
         var key = acquireRequest.key();
         var request = TxnRequest.newBuilder()
                 .addCompare(QueueKeys.createdAt(key, revision))
-                .addSuccess(QueueKeys.putAsItIs(key))
+                .addSuccess(QueueKeys.touch(key))
                 .build();
         calls.txn(
                 request,
                 new Outcome<>(
                         done -> {
                             if (done.getSucceeded()) {
-                                won(done.getHeader());
+                                succeed(done.getHeader());
                             } else {
                                 lost();
                             }
@@ -175,38 +175,38 @@ final class QueueWaiter {
     }
 
     private void await(ByteString key, long from) {
-        var what = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(from);
-        var begun = calls.watch(what, this::watched, this::watchEnded);
-        boolean late;
+        var createRequest = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(from);
+        var started = calls.watch(createRequest, this::onWatchResponse, this::watchEnded);
+        boolean alreadyCancelled;
         synchronized (this) {
-            late = cancelled;
-            waiting = late ? null : begun;
+            alreadyCancelled = cancelled;
+            waiting = alreadyCancelled ? null : started;
         }
-        if (late) {
-            begun.stop();
-            leave();
+        if (alreadyCancelled) {
+            started.stop();
+            deleteKey();
         } else {
-            begun.next();
+            started.next();
         }
     }
 
-    private void watched(WatchResponse response) {
-        boolean gone = response.getEventsList().stream().anyMatch(event -> event.getType() == EventType.DELETE);
-        Watch on;
+    private void onWatchResponse(WatchResponse response) {
+        boolean deleted = response.getEventsList().stream().anyMatch(event -> event.getType() == EventType.DELETE);
+        Watch active;
         synchronized (this) {
-            on = waiting;
-            if (gone) {
+            active = waiting;
+            if (deleted) {
                 waiting = null;
             }
         }
-        if (on == null) {
+        if (active == null) {
             return; // the client has cancelled
         }
-        if (gone) {
-            on.stop();
-            look();
+        if (deleted) {
+            active.stop();
+            checkPredecessor();
         } else {
-            on.next();
+            active.next();
         }
     }
 
@@ -226,15 +226,15 @@ final class QueueWaiter {
 
     /// Deletes the key and then reports the error, so that a retry does not find the key.
     private void fail(Status why) {
-        leave(() -> outcome.failed().accept(why));
+        deleteKey(() -> outcome.failed().accept(why));
     }
 
-    private void leave() {
-        leave(() -> {});
+    private void deleteKey() {
+        deleteKey(() -> {});
     }
 
     /// Deletes the key unless another call has written it since. If that fails, the key expires with its lease.
-    private void leave(Runnable then) {
+    private void deleteKey(Runnable then) {
         var key = acquireRequest.key();
         var request = TxnRequest.newBuilder()
                 .addCompare(QueueKeys.changedAt(key, entered.getRevision()))

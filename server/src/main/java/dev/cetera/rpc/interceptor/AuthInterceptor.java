@@ -58,13 +58,13 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         }
         var callCredential = CallCredential.of(call, headers, node.asksWho() ? certificates : CertificateAuth.IGNORE);
         if (authPolicy == AuthPolicy.LATER) {
-            return next.startCall(CallerContext.proving(call, callCredential), headers);
+            return next.startCall(CallerContext.withCredential(call, callCredential), headers);
         }
         var token = callCredential.token();
         if (token != null) {
-            var known = new AuthenticatingListener(call, headers);
-            node.identify(token, known);
-            return known.listener();
+            var authenticating = new AuthenticatingListener(call, headers);
+            node.identify(token, authenticating);
+            return authenticating.listener();
         }
         var name = callCredential.name();
         return next.startCall(name == null ? call : CallerContext.with(call, new Caller.User(name)), headers);
@@ -78,10 +78,10 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         private final int stream;
 
         @GuardedBy("this")
-        private final List<Runnable> meanwhile = new ArrayList<>();
+        private final List<Runnable> bufferedEvents = new ArrayList<>();
 
         @GuardedBy("this")
-        private ServerCall.@Nullable Listener<Q> served;
+        private ServerCall.@Nullable Listener<Q> delegate;
 
         AuthenticatingListener(ServerCall<Q, A> call, Metadata headers) {
             this.call = call;
@@ -91,7 +91,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
         /// Returns the service's listener if the token has been verified, and otherwise this one.
         synchronized ServerCall.Listener<Q> listener() {
-            return served != null ? served : this;
+            return delegate != null ? delegate : this;
         }
 
         /// Starts the call while holding the lock, which blocks [#onMessage]. A service requests its first
@@ -115,43 +115,43 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         }
 
         private synchronized void serve(ServerCall.Listener<Q> listener) {
-            served = listener;
-            meanwhile.forEach(Runnable::run);
-            meanwhile.clear();
+            delegate = listener;
+            bufferedEvents.forEach(Runnable::run);
+            bufferedEvents.clear();
         }
 
-        private synchronized void then(ListenerEvent<Q> event) {
-            var listener = served;
+        private synchronized void dispatch(ListenerEvent<Q> event) {
+            var listener = delegate;
             if (listener != null) {
                 event.on(listener);
             } else {
-                meanwhile.add(() -> event.on(listener()));
+                bufferedEvents.add(() -> event.on(listener()));
             }
         }
 
         @Override
         public void onMessage(Q message) {
-            then(listener -> listener.onMessage(message));
+            dispatch(listener -> listener.onMessage(message));
         }
 
         @Override
         public void onHalfClose() {
-            then(ServerCall.Listener::onHalfClose);
+            dispatch(ServerCall.Listener::onHalfClose);
         }
 
         @Override
         public void onCancel() {
-            then(ServerCall.Listener::onCancel);
+            dispatch(ServerCall.Listener::onCancel);
         }
 
         @Override
         public void onComplete() {
-            then(ServerCall.Listener::onComplete);
+            dispatch(ServerCall.Listener::onComplete);
         }
 
         @Override
         public void onReady() {
-            then(ServerCall.Listener::onReady);
+            dispatch(ServerCall.Listener::onReady);
         }
     }
 

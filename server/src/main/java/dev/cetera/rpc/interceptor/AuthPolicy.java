@@ -30,7 +30,7 @@ enum AuthPolicy {
 
     private static final String PACKAGE = "etcdserverpb.";
 
-    private static final Map<String, AuthPolicy> OF_METHODS = Map.ofEntries(
+    private static final Map<String, AuthPolicy> BY_METHOD = Map.ofEntries(
             entry("KV/Range", ALWAYS),
             entry("KV/RangeStream", ALWAYS),
             entry("KV/Put", ALWAYS),
@@ -102,7 +102,7 @@ enum AuthPolicy {
             return NEVER;
         }
         var name = method.getFullMethodName();
-        var authPolicy = OF_METHODS.get(name.startsWith(PACKAGE) ? name.substring(PACKAGE.length()) : name);
+        var authPolicy = BY_METHOD.get(name.startsWith(PACKAGE) ? name.substring(PACKAGE.length()) : name);
         if (authPolicy == null) {
             throw new IllegalStateException("no AuthPolicy is defined for method " + name);
         }

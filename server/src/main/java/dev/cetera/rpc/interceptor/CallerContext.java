@@ -10,15 +10,15 @@ import io.grpc.ServerCall;
 public final class CallerContext {
     private static final Attributes.Key<Caller> CALLER = Attributes.Key.create("cetera-caller");
 
-    private static final Attributes.Key<CallCredential> PROOF = Attributes.Key.create("cetera-proof");
+    private static final Attributes.Key<CallCredential> CREDENTIAL = Attributes.Key.create("cetera-proof");
 
-    private static final Caller NOBODY = new Caller.Anonymous();
+    private static final Caller ANONYMOUS = new Caller.Anonymous();
 
     private CallerContext() {}
 
     public static Caller of(ServerCall<?, ?> call) {
         var caller = call.getAttributes().get(CALLER);
-        return caller == null ? NOBODY : caller;
+        return caller == null ? ANONYMOUS : caller;
     }
 
     /// Returns the call with a caller attached. An anonymous call is returned unchanged, to avoid an allocation.
@@ -39,13 +39,13 @@ public final class CallerContext {
 
     /// Returns the call's credential, for a service that authenticates each request on a stream.
     public static CallCredential proof(ServerCall<?, ?> call) {
-        var callCredential = call.getAttributes().get(PROOF);
+        var callCredential = call.getAttributes().get(CREDENTIAL);
         return callCredential == null ? CallCredential.NOTHING : callCredential;
     }
 
     /// Returns the call with its credential attached.
-    static <Q, A> ServerCall<Q, A> proving(ServerCall<Q, A> call, CallCredential callCredential) {
-        return callCredential.equals(CallCredential.NOTHING) ? call : with(call, PROOF, callCredential);
+    static <Q, A> ServerCall<Q, A> withCredential(ServerCall<Q, A> call, CallCredential callCredential) {
+        return callCredential.equals(CallCredential.NOTHING) ? call : with(call, CREDENTIAL, callCredential);
     }
 
     private static <Q, A, T> ServerCall<Q, A> with(ServerCall<Q, A> call, Attributes.Key<T> key, T value) {

@@ -159,7 +159,7 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     private static final class CountingListener<Q> extends SimpleForwardingServerCallListener<Q> {
         /// A cancellation this close to the deadline counts as a timeout, because the request may have been in
         /// transit longer than the cancellation.
-        private static final long EARLY_MILLIS = 100;
+        private static final long DEADLINE_SLACK_MILLIS = 100;
 
         private final CountingCall<Q, ?> call;
 
@@ -179,8 +179,8 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         @Override
         public void onCancel() {
             var deadline = Context.current().getDeadline();
-            boolean over = deadline != null && deadline.timeRemaining(TimeUnit.MILLISECONDS) < EARLY_MILLIS;
-            call.end(over ? Status.Code.DEADLINE_EXCEEDED : Status.Code.CANCELLED);
+            boolean expired = deadline != null && deadline.timeRemaining(TimeUnit.MILLISECONDS) < DEADLINE_SLACK_MILLIS;
+            call.end(expired ? Status.Code.DEADLINE_EXCEEDED : Status.Code.CANCELLED);
             super.onCancel();
         }
     }

@@ -88,7 +88,7 @@ final class HealthService {
         return defragmentations == 0 ? SERVING : NOT_SERVING;
     }
 
-    private synchronized void forget(ServerCall<InputStream, InputStream> watch) {
+    private synchronized void removeWatch(ServerCall<InputStream, InputStream> watch) {
         watches.remove(watch);
     }
 
@@ -120,18 +120,18 @@ final class HealthService {
             return new ServerCall.Listener<>() {
                 @Override
                 public void onMessage(InputStream message) {
-                    answer(call, message, after);
+                    respond(call, message, after);
                 }
 
                 @Override
                 public void onCancel() {
-                    forget(call);
+                    removeWatch(call);
                 }
             };
         };
     }
 
-    private synchronized void answer(ServerCall<InputStream, InputStream> call, InputStream message, After after) {
+    private synchronized void respond(ServerCall<InputStream, InputStream> call, InputStream message, After after) {
         boolean known;
         try {
             known = service(message).isEmpty();

@@ -72,10 +72,10 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         private int sent;
 
         @GuardedBy("this")
-        private boolean noMoreRequests;
+        private boolean halfClosed;
 
         @GuardedBy("this")
-        private boolean answered;
+        private boolean headersSent;
 
         @GuardedBy("this")
         private boolean closed;
@@ -90,7 +90,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             final long lease;
 
             @Nullable
-            LeaseKeepAliveResponse answer;
+            LeaseKeepAliveResponse response;
 
             @Nullable
             Refusal refusal;
@@ -99,8 +99,8 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                 this.lease = lease;
             }
 
-            boolean isOver() {
-                return answer != null || refusal != null;
+            boolean isComplete() {
+                return response != null || refusal != null;
             }
 
             @Override
@@ -128,7 +128,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                     close(unreadable.getStatus());
                     return;
                 }
-                boolean first = unanswered(renewal.lease) == null;
+                boolean first = firstIncomplete(renewal.lease) == null;
                 waiting.add(renewal);
                 if (!first) {
                     return;
@@ -139,9 +139,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
         /// Returns the first incomplete request for a lease, or null.
         @GuardedBy("this")
-        private @Nullable Renewal unanswered(long lease) {
+        private @Nullable Renewal firstIncomplete(long lease) {
             for (var renewal : waiting) {
-                if (renewal.lease == lease && !renewal.isOver()) {
+                if (renewal.lease == lease && !renewal.isComplete()) {
                     return renewal;
                 }
             }
@@ -149,44 +149,44 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         }
 
         /// Records the result of a renewal. Exactly one of the response and the refusal is non-null.
-        private void end(Renewal renewal, @Nullable LeaseKeepAliveResponse answer, @Nullable Refusal refusal) {
+        private void end(Renewal renewal, @Nullable LeaseKeepAliveResponse response, @Nullable Refusal refusal) {
             Renewal next;
             synchronized (this) {
                 if (closed) {
                     return;
                 }
-                renewal.answer = answer;
+                renewal.response = response;
                 renewal.refusal = refusal;
-                next = unanswered(renewal.lease); // before the response lets the client send another
+                next = firstIncomplete(renewal.lease); // before the response lets the client send another
                 sendInOrder();
             }
             if (next != null) {
                 view.leaseRenew(next.lease, next);
             }
-            goOn();
+            requestMore();
         }
 
         /// Sends the completed responses, up to the first incomplete one. A refusal closes the stream when it
         /// is reached.
         @GuardedBy("this")
         private void sendInOrder() {
-            while (!closed && !waiting.isEmpty() && waiting.element().isOver()) {
+            while (!closed && !waiting.isEmpty() && waiting.element().isComplete()) {
                 var first = waiting.remove();
-                if (first.answer != null) {
-                    send(first.answer);
+                if (first.response != null) {
+                    send(first.response);
                 } else if (first.refusal != null) {
                     close(first.refusal.status());
                 }
             }
-            if (noMoreRequests && waiting.isEmpty()) {
+            if (halfClosed && waiting.isEmpty()) {
                 close(Status.OK);
             }
         }
 
         @GuardedBy("this")
         private void send(LeaseKeepAliveResponse value) {
-            if (!answered) {
-                answered = true;
+            if (!headersSent) {
+                headersSent = true;
                 call.sendHeaders(new Metadata());
             }
             sent++;
@@ -197,11 +197,11 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
         @Override
         public void onReady() {
-            goOn();
+            requestMore();
         }
 
         /// Requests more messages, outside the lock because they may be delivered synchronously.
-        private void goOn() {
+        private void requestMore() {
             int more;
             synchronized (this) {
                 if (sent == 0 || !call.isReady()) {
@@ -219,7 +219,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
         @Override
         public synchronized void onHalfClose() {
-            noMoreRequests = true;
+            halfClosed = true;
             sendInOrder();
         }
 

@@ -99,7 +99,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         return new Exchange(call);
     }
 
-    private static @Nullable Status refusal(RangeRequest request) {
+    private static @Nullable Status validate(RangeRequest request) {
         var why = RequestValidator.range(request);
         if (why != null) {
             return why.status();
@@ -125,10 +125,11 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         /// Whether a chunk is being read.
         @GuardedBy("this")
-        private boolean underWay;
+        private boolean reading;
 
         @GuardedBy("this")
-        private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(limits.readMillis(), this::giveUp);
+        private final StreamIdleTimeout streamIdleTimeout =
+                new StreamIdleTimeout(limits.readMillis(), this::onIdleTimeout);
 
         Exchange(ServerCall<InputStream, Chunk> call) {
             super(call, RangeRequest.parser(), limits.maxMessageBytes());
@@ -136,7 +137,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         @Override
         public void begin(RangeRequest parsed) {
-            var why = refusal(parsed);
+            var why = validate(parsed);
             if (why == null) {
                 service.range(node.as(CallerContext.of(call)), parsed, this);
             } else {
@@ -146,24 +147,24 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         @Override
         public void done(RangeEncoder reply) {
-            var toBeRead = reply.rest();
+            var rest = reply.rest();
             if (call.isCancelled()) {
-                if (toBeRead != null) {
-                    toBeRead.close();
+                if (rest != null) {
+                    rest.close();
                 }
                 return;
             }
             call.sendHeaders(new Metadata());
-            if (toBeRead == null) {
+            if (rest == null) {
                 var kvs = reply.answer().kvs();
                 send(new Chunk(kvs, reply), listedBytes(kvs));
                 call.close(Status.OK, new Metadata());
                 return;
             }
             synchronized (this) {
-                remainder = new Remainder(reply, toBeRead);
+                remainder = new Remainder(reply, rest);
             }
-            goOn();
+            readNextChunk();
             if (call.isCancelled()) {
                 onCancel(); // the cancellation may have preceded the remainder
             }
@@ -171,43 +172,43 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         @Override
         public void onReady() {
-            goOn();
+            readNextChunk();
         }
 
         @Override
         public void onCancel() {
             super.onCancel();
-            Remainder over;
+            Remainder pending;
             synchronized (this) {
                 streamIdleTimeout.end();
-                over = remainder;
+                pending = remainder;
                 remainder = null;
             }
-            if (over != null) {
-                over.answer.close();
+            if (pending != null) {
+                pending.answer.close();
             }
         }
 
-        private void giveUp() {
-            Remainder over;
+        private void onIdleTimeout() {
+            Remainder pending;
             synchronized (this) {
-                over = remainder;
-                if (over == null || underWay) {
+                pending = remainder;
+                if (pending == null || reading) {
                     return; // the client has cancelled, or has resumed reading
                 }
                 remainder = null;
             }
-            over.answer.close();
+            pending.answer.close();
             call.close(StreamIdleTimeout.LOST, new Metadata());
         }
 
         /// Reads the next chunk if the client is ready. Readiness is checked under the lock, and `onReady`
         /// fires after it changes, so no signal is lost.
-        private void goOn() {
+        private void readNextChunk() {
             Remainder next;
             synchronized (this) {
                 next = remainder;
-                if (next == null || underWay) {
+                if (next == null || reading) {
                     return;
                 }
                 if (!call.isReady()) {
@@ -215,7 +216,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                     return;
                 }
                 streamIdleTimeout.end();
-                underWay = true;
+                reading = true;
             }
             unsent(0);
             next.answer.next(CHUNK_BYTES, new Callback<>() {
@@ -241,8 +242,8 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 return;
             }
             int bytes = listedBytes(kvs);
-            from.left -= bytes;
-            boolean last = from.left == 0;
+            from.remainingBytes -= bytes;
+            boolean last = from.remainingBytes == 0;
             synchronized (this) {
                 if (remainder == null) {
                     return; // cancelled in the meantime
@@ -257,9 +258,9 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 return;
             }
             synchronized (this) {
-                underWay = false; // only after the send, because sends must not overlap
+                reading = false; // only after the send, because sends must not overlap
             }
-            goOn();
+            readNextChunk();
         }
 
         /// Sends a chunk, which counts as unsent until the call is ready for the next one.
@@ -280,12 +281,12 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     private static final class Remainder {
         final RangeEncoder reply;
         final StreamedRange answer;
-        long left;
+        long remainingBytes;
 
         Remainder(RangeEncoder reply, StreamedRange answer) {
             this.reply = reply;
             this.answer = answer;
-            this.left = answer.bytes();
+            this.remainingBytes = answer.bytes();
         }
     }
 }

@@ -19,7 +19,7 @@ final class RequestValidator {
     /// The limit on all operations and compares of a request, as a multiple of the limit per branch. Each path
     /// through nested transactions is short, but there could be hundreds of thousands of paths, which would delay
     /// all other requests here and when each member applies them.
-    private static final int MOST_BRANCHES = 16;
+    private static final int TOTAL_OPS_FACTOR = 16;
 
     private RequestValidator() {}
 
@@ -56,7 +56,7 @@ final class RequestValidator {
     /// @param maxOps the operation limit of one branch; a nested transaction gets what its parent leaves unused
     static @Nullable Refusal txn(TxnRequest request, int maxOps) {
         var why = operations(request, maxOps);
-        if (why == null && count(request) > (long) MOST_BRANCHES * maxOps) {
+        if (why == null && count(request) > (long) TOTAL_OPS_FACTOR * maxOps) {
             why = Refusal.TOO_MANY_OPS;
         }
         if (why == null && !TxnKeyValidator.areDistinct(request)) {
@@ -66,8 +66,9 @@ final class RequestValidator {
     }
 
     private static @Nullable Refusal operations(TxnRequest request, int maxOps) {
-        int most = Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
-        if (most > maxOps) {
+        int largestCount =
+                Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
+        if (largestCount > maxOps) {
             return Refusal.TOO_MANY_OPS;
         }
         for (var compare : request.getCompareList()) {
@@ -75,8 +76,8 @@ final class RequestValidator {
                 return Refusal.EMPTY_KEY;
             }
         }
-        var why = branch(request.getSuccessList(), maxOps - most);
-        return why != null ? why : branch(request.getFailureList(), maxOps - most);
+        var why = branch(request.getSuccessList(), maxOps - largestCount);
+        return why != null ? why : branch(request.getFailureList(), maxOps - largestCount);
     }
 
     private static @Nullable Refusal branch(List<RequestOp> branch, int budget) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// except for one counter and the health status.
 public final class Services extends HandlerRegistry {
     /// The unary methods whose response may be too large for grpc-java to buffer.
-    private static final Set<String> MAY_BE_LONG = Set.of(
+    private static final Set<String> CHUNKED_METHODS = Set.of(
             KVGrpc.getRangeMethod().getFullMethodName(),
             KVGrpc.getTxnMethod().getFullMethodName(),
             KVGrpc.getDeleteRangeMethod().getFullMethodName());
@@ -100,7 +100,7 @@ public final class Services extends HandlerRegistry {
         for (var service : services) {
             for (var method : service.getMethods()) {
                 var name = method.getMethodDescriptor().getFullMethodName();
-                methods.put(name, MAY_BE_LONG.contains(name) ? asStream(method) : method);
+                methods.put(name, CHUNKED_METHODS.contains(name) ? asStream(method) : method);
             }
         }
     }

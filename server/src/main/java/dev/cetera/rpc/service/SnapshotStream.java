@@ -66,13 +66,13 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
 
         /// Whether a sender task is running or scheduled.
         @GuardedBy("this")
-        private boolean underWay;
+        private boolean sending;
 
         @GuardedBy("this")
         private boolean cancelled;
 
         @GuardedBy("this")
-        private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(readMillis, this::giveUp);
+        private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(readMillis, this::onIdleTimeout);
 
         Download(ServerCall<InputStream, SnapshotResponse> call) {
             this.call = call;
@@ -85,7 +85,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
 
         @Override
         public void onReady() {
-            goOn();
+            scheduleSend();
         }
 
         @Override
@@ -93,7 +93,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             synchronized (this) {
                 cancelled = true;
             }
-            goOn();
+            scheduleSend();
         }
 
         @Override
@@ -109,17 +109,17 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             synchronized (this) {
                 transfer = new Transfer(source);
             }
-            goOn();
+            scheduleSend();
         }
 
-        private void goOn() {
+        private void scheduleSend() {
             Transfer next;
             synchronized (this) {
                 next = transfer;
-                if (next == null || underWay) {
+                if (next == null || sending) {
                     return;
                 }
-                underWay = true;
+                sending = true;
             }
             senders.execute(() -> send(next));
         }
@@ -127,11 +127,11 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         /// Sends chunks for as long as the client is ready.
         private void send(Transfer next) {
             try {
-                while (mayGoOn()) {
+                while (shouldSendMore()) {
                     var response = next.next();
                     call.sendMessage(response);
-                    if (next.isOver()) {
-                        LOG.info("successfully sent database snapshot to client " + next.what);
+                    if (next.isFinished()) {
+                        LOG.info("successfully sent database snapshot to client " + next.sizeText);
                         durations.observeNanos(System.nanoTime() - next.startNanos);
                         end(next, Status.OK);
                     }
@@ -146,15 +146,15 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         /// Returns whether to send another chunk. If the client is not ready, sending resumes at its next
         /// `onReady`. Readiness is checked under the lock, and `onReady` fires after it changes, so no signal
         /// is lost.
-        private boolean mayGoOn() throws IOException {
-            Transfer over;
+        private boolean shouldSendMore() throws IOException {
+            Transfer current;
             synchronized (this) {
-                over = transfer;
-                if (over == null) {
+                current = transfer;
+                if (current == null) {
                     return false;
                 }
-                underWay = cancelled || call.isReady();
-                if (!underWay) {
+                sending = cancelled || call.isReady();
+                if (!sending) {
                     streamIdleTimeout.begin();
                     return false;
                 }
@@ -164,22 +164,22 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                 }
                 transfer = null;
             }
-            over.source.close();
+            current.source.close();
             return false;
         }
 
-        private void giveUp() {
-            Transfer late;
+        private void onIdleTimeout() {
+            Transfer stalled;
             synchronized (this) {
-                late = transfer;
-                if (late == null || underWay) {
+                stalled = transfer;
+                if (stalled == null || sending) {
                     return; // the client has cancelled, or has resumed reading
                 }
-                underWay = true;
+                sending = true;
             }
             senders.execute(() -> {
                 LOG.warning("failed to send database snapshot (" + StreamIdleTimeout.LOST.getDescription() + ")");
-                end(late, StreamIdleTimeout.LOST);
+                end(stalled, StreamIdleTimeout.LOST);
             });
         }
 
@@ -192,8 +192,8 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             }
             try {
                 ended.source.close();
-            } catch (IOException late) {
-                LOG.warning("failed to close a database snapshot (" + late.getMessage() + ")");
+            } catch (IOException failure) {
+                LOG.warning("failed to close a database snapshot (" + failure.getMessage() + ")");
             }
             try {
                 call.close(status, new Metadata());
@@ -207,30 +207,30 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     /// The progress of sending one snapshot. Confined to one sender at a time.
     private static final class Transfer {
         final SnapshotSource source;
-        final String what;
+        final String sizeText;
         final long startNanos = System.nanoTime();
         private final MessageDigest digest = sha256();
         private final byte[] chunk = new byte[CHUNK_BYTES];
         private long remaining;
         private @Nullable String version;
-        private boolean over;
+        private boolean finished;
 
         Transfer(SnapshotSource source) {
             this.source = source;
             this.remaining = source.size();
-            this.what = bytes(remaining);
-            LOG.info("sending database snapshot to client " + what);
+            this.sizeText = bytes(remaining);
+            LOG.info("sending database snapshot to client " + sizeText);
         }
 
-        boolean isOver() {
-            return over;
+        boolean isFinished() {
+            return finished;
         }
 
         /// Returns the next response. It aliases a buffer that the next call overwrites, by which time sending
         /// has copied it.
         SnapshotResponse next() throws IOException {
             if (remaining == 0) {
-                over = true;
+                finished = true;
                 return response(ByteString.copyFrom(digest.digest()));
             }
             var buffer = ByteBuffer.wrap(chunk, 0, (int) Math.min(CHUNK_BYTES, remaining));

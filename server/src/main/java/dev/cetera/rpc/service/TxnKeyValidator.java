@@ -49,16 +49,16 @@ final class TxnKeyValidator {
     /// The lowest start key of an open-ended deletion, or null if there is none.
     private byte @Nullable [] deletedFrom;
     /// The highest key of a put that keeps the current value or lease, or null if there is none.
-    private byte @Nullable [] lastKeeping;
+    private byte @Nullable [] maxPreservingPut;
 
     private TxnKeyValidator() {}
 
     static boolean areDistinct(TxnRequest request) {
         try {
-            if (isInteresting(request.getSuccessList())) {
+            if (mayConflict(request.getSuccessList())) {
                 branch(request.getSuccessList());
             }
-            if (isInteresting(request.getFailureList())) {
+            if (mayConflict(request.getFailureList())) {
                 branch(request.getFailureList());
             }
             return true;
@@ -68,7 +68,7 @@ final class TxnKeyValidator {
     }
 
     /// Returns whether a branch could modify a key more than once. Most branches have at most one write.
-    private static boolean isInteresting(List<RequestOp> branch) {
+    private static boolean mayConflict(List<RequestOp> branch) {
         int changes = 0;
         for (var op : branch) {
             if (op.hasRequestTxn()) {
@@ -107,13 +107,13 @@ final class TxnKeyValidator {
     }
 
     private void nest(TxnKeyValidator then, TxnKeyValidator otherwise) throws Duplicate {
-        var eitherOr = new TreeSet<>(then.puts);
-        eitherOr.addAll(otherwise.puts);
-        for (var key : eitherOr) {
+        var eitherBranch = new TreeSet<>(then.puts);
+        eitherBranch.addAll(otherwise.puts);
+        for (var key : eitherBranch) {
             put(key);
         }
-        keep(then.lastKeeping);
-        keep(otherwise.lastKeeping);
+        keep(then.maxPreservingPut);
+        keep(otherwise.maxPreservingPut);
         then.deleted.forEach(this::cover);
         otherwise.deleted.forEach(this::cover);
         coverFrom(then.deletedFrom);
@@ -137,8 +137,8 @@ final class TxnKeyValidator {
         if (deletedFrom != null && ORDER.compare(key, deletedFrom) >= 0) {
             throw new Duplicate();
         }
-        if (lastKeeping == null || ORDER.compare(key, lastKeeping) > 0) {
-            lastKeeping = key;
+        if (maxPreservingPut == null || ORDER.compare(key, maxPreservingPut) > 0) {
+            maxPreservingPut = key;
         }
     }
 

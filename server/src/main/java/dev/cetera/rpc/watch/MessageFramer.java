@@ -11,7 +11,7 @@ import java.util.List;
 /// Concatenates messages in gRPC's wire format. Large arrays are referenced rather than copied, so they must never be
 /// modified. Confined to the thread that fills it.
 public final class MessageFramer extends OutputStream {
-    private static final int LEAST_BYTES = 512;
+    private static final int MIN_BUFFER_BYTES = 512;
 
     /// The large shared arrays, each preceded by the bytes written before it.
     private List<byte[]> before = List.of();
@@ -21,7 +21,7 @@ public final class MessageFramer extends OutputStream {
     private int filled;
     private int messages;
     /// The initial buffer size. A batch is usually about as large as the previous one.
-    private int expected = LEAST_BYTES;
+    private int expected = MIN_BUFFER_BYTES;
 
     void add(WatchMessage message) throws IOException {
         begin(message.size());
@@ -31,7 +31,7 @@ public final class MessageFramer extends OutputStream {
     /// Starts a message, whose `length` bytes must be written next.
     public void begin(int length) {
         boolean isCopied = length < Events.SHARED_BYTES;
-        makeRoom(DirectConnection.Frames.PREFIX_BYTES + (isCopied ? length : 0));
+        ensureCapacity(DirectConnection.Frames.PREFIX_BYTES + (isCopied ? length : 0));
         bytes[filled++] = 0;
         for (int shift = 24; shift >= 0; shift -= 8) {
             bytes[filled++] = (byte) (length >>> shift);
@@ -47,7 +47,7 @@ public final class MessageFramer extends OutputStream {
     /// Returns the accumulated messages and resets the framer.
     public DirectConnection.Frames take() {
         var taken = new DirectConnection.Frames(before, bytes, filled, messages);
-        expected = Math.max(LEAST_BYTES, filled);
+        expected = Math.max(MIN_BUFFER_BYTES, filled);
         before = List.of();
         beforeBytes = 0;
         bytes = new byte[0];
@@ -56,7 +56,7 @@ public final class MessageFramer extends OutputStream {
         return taken;
     }
 
-    private void makeRoom(int more) {
+    private void ensureCapacity(int more) {
         int needed = Math.addExact(filled, more);
         if (bytes.length < needed) {
             bytes = Arrays.copyOf(bytes, Math.max(needed, Math.max(expected, filled * 2)));
@@ -74,7 +74,7 @@ public final class MessageFramer extends OutputStream {
             share(from);
             return;
         }
-        makeRoom(length);
+        ensureCapacity(length);
         System.arraycopy(from, first, bytes, filled, length);
         filled += length;
     }

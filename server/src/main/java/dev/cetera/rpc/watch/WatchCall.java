@@ -42,9 +42,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     private final ServerCall<InputStream, WatchMessage> call;
     private final RpcLimits limits;
-    private final WatchDispatcher watching;
+    private final WatchDispatcher dispatcher;
     private final Leader leader;
-    private final WatchSender way;
+    private final WatchSender sender;
 
     // State confined to the dispatcher thread
     /// The caller of the latest watch. All watches of a call use the same token or certificate.
@@ -54,18 +54,19 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private boolean flushing;
     private boolean ended;
 
-    WatchCall(ServerCall<InputStream, WatchMessage> call, RpcLimits limits, WatchDispatcher watching, Leader leader) {
+    WatchCall(ServerCall<InputStream, WatchMessage> call, RpcLimits limits, WatchDispatcher dispatcher, Leader leader) {
         this.call = call;
         this.limits = limits;
-        this.watching = watching;
+        this.dispatcher = dispatcher;
         this.leader = leader;
-        this.way = WatchSender.of(call, limits.unreadBytes(), this::onReady, watching.onTheWay(), watching.memory());
+        this.sender =
+                WatchSender.of(call, limits.unreadBytes(), this::onReady, dispatcher.onTheWay(), dispatcher.memory());
     }
 
     /// Sends the headers and opens the call. Runs on the event loop, before any other thread has the call.
     void begin() {
         call.sendHeaders(new Metadata());
-        watching.open(this);
+        dispatcher.open(this);
     }
 
     // Event loop methods
@@ -76,7 +77,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         try {
             request = RequestParser.parse(message, WatchRequest.parser(), limits.maxMessageBytes());
         } catch (StatusException unreadable) {
-            watching.execute(hub -> end(hub, unreadable.getStatus()));
+            dispatcher.execute(hub -> end(hub, unreadable.getStatus()));
             return;
         }
         switch (request.getRequestUnionCase()) {
@@ -94,7 +95,8 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// may have expired since the previous one.
     private void create(WatchCreateRequest request) {
         if (request.getStartRevision() < 0
-                && Feature.NEGATIVE_WATCH_REVISION_REJECTED.in(watching.member().release())) {
+                && Feature.NEGATIVE_WATCH_REVISION_REJECTED.in(
+                        dispatcher.member().release())) {
             command((hub, open) -> hub.refuse(open, Refusal.COMPACTED.text()));
             return;
         }
@@ -105,10 +107,10 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             create(request, name == null ? new Caller.Anonymous() : new Caller.User(name));
             return;
         }
-        watching.member().identify(token, new Callback<>() {
+        dispatcher.member().identify(token, new Callback<>() {
             @Override
-            public void done(Caller known) {
-                create(request, known);
+            public void done(Caller authenticated) {
+                create(request, authenticated);
             }
 
             @Override
@@ -120,48 +122,48 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     /// Authorizes and creates a watch. The range is checked exactly as sent, because its end distinguishes a single
     /// key from an open-ended range.
-    private void create(WatchCreateRequest request, Caller known) {
+    private void create(WatchCreateRequest request, Caller authenticated) {
         var spec = spec(request);
         command((hub, open) -> {
-            var why = refuses(known, spec.range());
+            var why = checkPermission(authenticated, spec.range());
             if (why != null) {
                 hub.refuse(open, reason(why));
             } else if (spec.range().isEmpty()
-                    && Feature.EMPTY_WATCH_RANGE_REASON.in(watching.member().release())) {
+                    && Feature.EMPTY_WATCH_RANGE_REASON.in(dispatcher.member().release())) {
                 hub.refuse(open, EMPTY_RANGE);
-            } else if (!watching.memory().admits(open, spec)) {
+            } else if (!dispatcher.memory().admits(open, spec)) {
                 hub.refuse(open, TOO_MANY);
             } else {
-                caller = known;
+                caller = authenticated;
                 hub.create(open, spec);
             }
         });
     }
 
     private String reason(Refusal why) {
-        return ReleaseErrors.watchCancelReason(why, watching.member().release());
+        return ReleaseErrors.watchCancelReason(why, dispatcher.member().release());
     }
 
-    private @Nullable Refusal refuses(Caller who, KeyRange range) {
-        return watching.member().refusesWatch(who, range.key(), range.rangeEnd());
+    private @Nullable Refusal checkPermission(Caller user, KeyRange range) {
+        return dispatcher.member().refusesWatch(user, range.key(), range.rangeEnd());
     }
 
     @Override
     public void onReady() {
         command((hub, open) -> {
-            way.flush();
+            sender.flush();
             hub.ready(open);
         });
     }
 
     @Override
     public void onCancel() {
-        watching.execute(hub -> close(hub));
+        dispatcher.execute(hub -> close(hub));
     }
 
     @Override
     public void onComplete() {
-        watching.execute(hub -> close(hub));
+        dispatcher.execute(hub -> close(hub));
     }
 
     private static WatchSpec spec(WatchCreateRequest request) {
@@ -185,7 +187,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     }
 
     private void command(WatchDispatcher.StreamCommand command) {
-        watching.execute(hub -> {
+        dispatcher.execute(hub -> {
             if (stream != null) {
                 command.run(hub, stream);
             }
@@ -201,10 +203,10 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     /// Cancels the watches that the caller may no longer read after a permission change. The auth revision of its
     /// token is ignored for existing watches.
-    void judgeAgain(WatchHub hub) {
-        var who = caller.ofNow();
+    void reauthorize(WatchHub hub) {
+        var user = caller.ofNow();
         if (stream != null) {
-            hub.revoke(stream, range -> refuses(who, range) == null, reason(Refusal.PERMISSION_DENIED));
+            hub.revoke(stream, range -> checkPermission(user, range) == null, reason(Refusal.PERMISSION_DENIED));
         }
     }
 
@@ -216,7 +218,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     void end(WatchHub hub, Status status) {
         if (!ended) {
             close(hub);
-            way.close(status);
+            sender.close(status);
         }
     }
 
@@ -226,17 +228,17 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             hub.close(stream);
             stream = null;
         }
-        way.drop();
-        watching.forget(this);
+        sender.drop();
+        dispatcher.forget(this);
     }
 
     @Override
     public boolean ready() {
-        if (ended || !way.isReady()) {
+        if (ended || !sender.isReady()) {
             return false;
         }
-        if (watching.memory().isFull()) {
-            watching.throttle(this);
+        if (dispatcher.memory().isFull()) {
+            dispatcher.throttle(this);
             return false;
         }
         return true;
@@ -244,23 +246,23 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     /// See [WatchSender#evictIfStalled].
     void evictIfStalled() {
-        way.evictIfStalled();
+        sender.evictIfStalled();
     }
 
     @Override
     public void send(Response response) {
-        way.send(WatchMessage.of(watching.header(response.revision()), response));
+        sender.send(WatchMessage.of(dispatcher.header(response.revision()), response));
         if (response.created()) {
-            way.flush(); // some clients fail if this shares a frame with later events
+            sender.flush(); // some clients do not expect later events in the same frame
         } else if (!flushing) {
             flushing = true;
-            watching.flushLater(this);
+            dispatcher.flushLater(this);
         }
     }
 
     void flush() {
         flushing = false;
-        way.flush();
+        sender.flush();
     }
 
     @Override

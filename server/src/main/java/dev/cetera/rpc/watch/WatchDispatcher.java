@@ -41,27 +41,27 @@ public final class WatchDispatcher {
 
     /// The dispatcher's dependencies.
     ///
-    /// @param past runs reads of history pages, at most [#PAGES_AT_ONCE] at a time, on any thread
+    /// @param past runs reads of history pages, at most [#MAX_CONCURRENT_PAGES] at a time, on any thread
     /// @param wake called by a producer after it has submitted work; must not block
     public record Environment(TimeSource time, Executor past, Runnable wake) {}
 
     /// The maximum number of history pages read concurrently. These reads have lower priority than writes.
-    static final int PAGES_AT_ONCE = 2;
+    static final int MAX_CONCURRENT_PAGES = 2;
 
     /// The unsent bytes of all clients above which history is read in small pages.
-    private static final long MUCH_ON_THE_WAY = Runtime.getRuntime().maxMemory() / 16;
+    private static final long SMALL_PAGE_THRESHOLD_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
     private static final long SMALL_PAGE_BYTES = 64 << 10;
 
     /// The unsent bytes of all clients above which revisions with many previous values are held back.
-    private static final long MOST_ON_THE_WAY = Runtime.getRuntime().maxMemory() / 4;
+    private static final long MAX_IN_FLIGHT_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     /// The minimum budget for previous values, which is enough for almost all revisions.
-    private static final long LEAST_ROOM = 4 << 20;
+    private static final long MIN_PREV_KV_BUDGET_BYTES = 4 << 20;
 
     /// The interval at which one catch-up may exceed the budget, because other clients may leave data unread for a
     /// long time.
-    private static final long EXCEPTIONS_APART_NANOS = 60_000_000_000L;
+    private static final long OVER_BUDGET_INTERVAL_NANOS = 60_000_000_000L;
 
     /// The maximum number of commands run between two dispatches from the ring.
     private static final int COMMANDS_PER_TURN = 256;
@@ -75,10 +75,10 @@ public final class WatchDispatcher {
     private final WatchContext member;
     private final long electionTimeoutNanos;
     private final TimeSource time;
-    private final Executor past;
+    private final Executor historyReaders;
     private final Runnable wake;
     private final WatchCounters counters = new WatchCounters();
-    private final AtomicLong onTheWay = new AtomicLong();
+    private final AtomicLong inFlightBytes = new AtomicLong();
     private final WatchMemory memory;
     private final Queue<Command> inbox = new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
@@ -100,13 +100,13 @@ public final class WatchDispatcher {
     /// Calls that were sent nothing because unread events filled their budget.
     private final Set<WatchCall> throttled = new LinkedHashSet<>();
 
-    private int pagesOut;
+    private int pagesInFlight;
     private long nextTickNanos;
     private long nextLeaderCheckNanos;
-    private long nextExceptionNanos;
+    private long nextOverBudgetNanos;
     private int checksWithoutLeader;
     /// The value of [WatchContext#rightsMoment] at which all watches were last authorized.
-    private long judgedAt;
+    private long authorizedAt;
 
     /// Creates a dispatcher.
     ///
@@ -118,18 +118,18 @@ public final class WatchDispatcher {
             WatchContext member,
             WatchLimits limits,
             long electionTimeoutNanos,
-            Environment around) {
+            Environment environment) {
         this.ring = ring;
         this.member = member;
         this.electionTimeoutNanos = electionTimeoutNanos;
-        this.time = around.time();
-        this.past = around.past();
-        this.wake = around.wake();
+        this.time = environment.time();
+        this.historyReaders = environment.past();
+        this.wake = environment.wake();
         this.memory = new WatchMemory(Runtime.getRuntime().maxMemory(), counters, time);
         this.hub = new WatchHub(ring, store, limits, counters);
         this.headers = new WatchHeaders(member);
         this.nextTickNanos = time.nanos();
-        this.nextExceptionNanos = nextTickNanos;
+        this.nextOverBudgetNanos = nextTickNanos;
         this.nextLeaderCheckNanos = nextTickNanos + electionTimeoutNanos;
     }
 
@@ -184,12 +184,12 @@ public final class WatchDispatcher {
 
     /// Returns the bytes that have been sent to clients but not yet consumed.
     public long bytesOnTheWay() {
-        return onTheWay.get();
+        return inFlightBytes.get();
     }
 
     /// Returns the counter behind [#bytesOnTheWay], which the calls update.
     AtomicLong onTheWay() {
-        return onTheWay;
+        return inFlightBytes;
     }
 
     void execute(Command command) {
@@ -244,10 +244,10 @@ public final class WatchDispatcher {
         }
         watched = hub.isWatched();
         long newest = hub.newest();
-        judgeAgainIfNeedBe();
-        worked |= hub.dispatch(newest, room());
+        reauthorizeIfNeeded();
+        worked |= hub.dispatch(newest, prevKvBudget());
         needed = hub.needed();
-        worked |= sendOutPages();
+        worked |= startPageReads();
         long now = time.nanos();
         if (now - nextTickNanos >= 0) {
             nextTickNanos = now + TICK_NANOS;
@@ -285,11 +285,11 @@ public final class WatchDispatcher {
 
     /// Reauthorizes all watches if permissions have changed. Must run after the revision to dispatch up to is fixed
     /// and before dispatching, so that an event applied after a revocation never reaches the user who lost access.
-    private void judgeAgainIfNeedBe() {
-        long moment = member.rightsMoment();
-        if (moment != judgedAt) {
-            judgedAt = moment;
-            List.copyOf(calls).forEach(call -> call.judgeAgain(hub));
+    private void reauthorizeIfNeeded() {
+        long authRevision = member.rightsMoment();
+        if (authRevision != authorizedAt) {
+            authorizedAt = authRevision;
+            List.copyOf(calls).forEach(call -> call.reauthorize(hub));
         }
     }
 
@@ -298,32 +298,32 @@ public final class WatchDispatcher {
     }
 
     /// Returns the byte budget for previous values in the next responses.
-    private long room() {
-        return Math.max(LEAST_ROOM, MOST_ON_THE_WAY - onTheWay.get());
+    private long prevKvBudget() {
+        return Math.max(MIN_PREV_KV_BUDGET_BYTES, MAX_IN_FLIGHT_BYTES - inFlightBytes.get());
     }
 
     private @Nullable CatchUp nextPage() {
-        long bytes = onTheWay.get() < MUCH_ON_THE_WAY ? Long.MAX_VALUE : SMALL_PAGE_BYTES;
-        var page = hub.nextCatchUp(bytes, room());
+        long bytes = inFlightBytes.get() < SMALL_PAGE_THRESHOLD_BYTES ? Long.MAX_VALUE : SMALL_PAGE_BYTES;
+        var page = hub.nextCatchUp(bytes, prevKvBudget());
         long now = time.nanos();
-        if (page != null || now - nextExceptionNanos < 0) {
+        if (page != null || now - nextOverBudgetNanos < 0) {
             return page;
         }
-        var exception = hub.nextCatchUp(bytes, Long.MAX_VALUE);
-        nextExceptionNanos = exception == null ? now : now + EXCEPTIONS_APART_NANOS;
-        return exception;
+        var overBudgetPage = hub.nextCatchUp(bytes, Long.MAX_VALUE);
+        nextOverBudgetNanos = overBudgetPage == null ? now : now + OVER_BUDGET_INTERVAL_NANOS;
+        return overBudgetPage;
     }
 
-    private boolean sendOutPages() {
+    private boolean startPageReads() {
         boolean any = false;
-        while (pagesOut < PAGES_AT_ONCE) {
+        while (pagesInFlight < MAX_CONCURRENT_PAGES) {
             var page = nextPage();
             if (page == null) {
                 break;
             }
-            pagesOut++;
+            pagesInFlight++;
             any = true;
-            past.execute(() -> read(page));
+            historyReaders.execute(() -> read(page));
         }
         return any;
     }
@@ -354,7 +354,7 @@ public final class WatchDispatcher {
         }
         var broken = failure;
         execute(target -> {
-            pagesOut--;
+            pagesInFlight--;
             if (broken != null) {
                 throw new IOException("cannot read history for watchers", broken);
             }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// ring's first revision. One that is visible at the join but published later is recognized by its number and skipped.
 public final class WatchFeed implements ChangeListener {
     @GuardedBy("this")
-    private @Nullable WatchDispatcher watching;
+    private @Nullable WatchDispatcher dispatcher;
 
     @GuardedBy("this")
     private long joinedAt;
@@ -29,8 +29,8 @@ public final class WatchFeed implements ChangeListener {
     /// before any client response.
     @Override
     public synchronized void accept(Changes changes) {
-        if (watching != null && changes.revision() > joinedAt) {
-            watching.publish(changes);
+        if (dispatcher != null && changes.revision() > joinedAt) {
+            dispatcher.publish(changes);
         }
     }
 
@@ -38,8 +38,8 @@ public final class WatchFeed implements ChangeListener {
     /// the applier calls this.
     @Override
     public synchronized void restart(long revision) {
-        if (watching != null) {
-            watching.restart(revision);
+        if (dispatcher != null) {
+            dispatcher.restart(revision);
         }
     }
 
@@ -55,9 +55,9 @@ public final class WatchFeed implements ChangeListener {
             long electionTimeoutNanos,
             WatchDispatcher.Environment around) {
         joinedAt = store.view().revision();
-        var made = new WatchDispatcher(
+        var created = new WatchDispatcher(
                 ring.apply(joinedAt), HistorySource.of(store), member, limits, electionTimeoutNanos, around);
-        watching = made;
-        return made;
+        dispatcher = created;
+        return created;
     }
 }

@@ -12,9 +12,9 @@ import java.util.function.Function;
 /// Runs the watch threads. The "watch" thread drives the [WatchDispatcher], and a few "watch-past" threads read history
 /// for watchers that are behind, one page at a time and in turn. Thread-safe.
 public final class WatchLoop {
-    private final WatchDispatcher turns;
+    private final WatchDispatcher dispatcher;
     private final Consumer<Throwable> fatal;
-    private final ExecutorService past;
+    private final ExecutorService historyReaders;
     private final Thread thread;
     private final Parker parker = new Parker();
 
@@ -24,15 +24,16 @@ public final class WatchLoop {
     /// @param fatal called once if the dispatcher fails, in which case the member must stop
     public WatchLoop(Function<WatchDispatcher.Environment, WatchDispatcher> watching, Consumer<Throwable> fatal) {
         this.fatal = fatal;
-        this.past = Executors.newFixedThreadPool(
-                WatchDispatcher.PAGES_AT_ONCE,
+        this.historyReaders = Executors.newFixedThreadPool(
+                WatchDispatcher.MAX_CONCURRENT_PAGES,
                 Thread.ofPlatform().daemon(true).name("watch-past-", 0).factory());
         this.thread = new BatchingThread("watch", this::run);
-        this.turns = watching.apply(new WatchDispatcher.Environment(TimeSource.system(), past, parker::endSoon));
+        this.dispatcher =
+                watching.apply(new WatchDispatcher.Environment(TimeSource.system(), historyReaders, parker::endSoon));
     }
 
     public WatchDispatcher turns() {
-        return turns;
+        return dispatcher;
     }
 
     public void start() {
@@ -41,27 +42,27 @@ public final class WatchLoop {
 
     /// Ends every call with "server stopped" and waits for the threads to exit.
     public void stop() throws InterruptedException {
-        turns.stop();
+        dispatcher.stop();
         parker.end();
         if (thread.getState() != Thread.State.NEW && thread != Thread.currentThread()) {
             thread.join();
         }
-        past.shutdown();
-        past.awaitTermination(1, TimeUnit.MINUTES);
+        historyReaders.shutdown();
+        historyReaders.awaitTermination(1, TimeUnit.MINUTES);
     }
 
     private void run(BatchingThread worker) {
         try {
-            while (!turns.isStopping()) {
-                boolean worked = turns.turn();
+            while (!dispatcher.isStopping()) {
+                boolean worked = dispatcher.turn();
                 worker.endRound();
                 if (!worked) {
-                    parker.take(turns::isIdle, turns.restNanos());
+                    parker.take(dispatcher::isIdle, dispatcher.restNanos());
                 }
             }
-            turns.end();
+            dispatcher.end();
         } catch (Throwable broken) {
-            turns.stop();
+            dispatcher.stop();
             fatal.accept(broken);
         }
     }

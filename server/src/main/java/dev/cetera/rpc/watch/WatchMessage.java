@@ -141,16 +141,16 @@ final class WatchMessage {
         }
 
         private InputStream bytes() throws IOException {
-            var made = copy;
-            if (made == null) {
+            var stream = copy;
+            if (stream == null) {
                 var out = new ByteArrayOutputStream(drained ? 0 : message.size());
                 if (!drained) {
                     message.writeTo(out);
                 }
-                made = new ByteArrayInputStream(out.toByteArray());
-                copy = made;
+                stream = new ByteArrayInputStream(out.toByteArray());
+                copy = stream;
             }
-            return made;
+            return stream;
         }
     }
 }

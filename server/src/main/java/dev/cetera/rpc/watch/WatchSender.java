@@ -56,11 +56,11 @@ sealed interface WatchSender {
     /// ready for more.
     final class Unbatched implements WatchSender {
         /// The overhead counted for each queued message.
-        private static final long MESSAGE_BYTES = 128;
+        private static final long MESSAGE_OVERHEAD_BYTES = 128;
 
         private final ServerCall<?, WatchMessage> call;
-        private final int room;
-        private final AtomicLong onTheWay;
+        private final int maxUnsentBytes;
+        private final AtomicLong inFlightBytes;
         /// Non-empty only while the call is not ready.
         private final Queue<WatchMessage> waiting = new ArrayDeque<>();
 
@@ -69,10 +69,10 @@ sealed interface WatchSender {
         /// need a history page, which costs the same however few of its messages can be sent.
         private boolean full;
 
-        private Unbatched(ServerCall<?, WatchMessage> call, int room, AtomicLong onTheWay) {
+        private Unbatched(ServerCall<?, WatchMessage> call, int maxUnsentBytes, AtomicLong inFlightBytes) {
             this.call = call;
-            this.room = room;
-            this.onTheWay = onTheWay;
+            this.maxUnsentBytes = maxUnsentBytes;
+            this.inFlightBytes = inFlightBytes;
         }
 
         @Override
@@ -83,21 +83,21 @@ sealed interface WatchSender {
         @Override
         public void send(WatchMessage message) {
             waiting.add(message);
-            count(MESSAGE_BYTES + message.size());
-            full |= unsent >= room;
+            count(MESSAGE_OVERHEAD_BYTES + message.size());
+            full |= unsent >= maxUnsentBytes;
             flush();
         }
 
         private void count(long change) {
             unsent += change;
-            onTheWay.addAndGet(change);
+            inFlightBytes.addAndGet(change);
         }
 
         @Override
         public void flush() {
             while (!waiting.isEmpty() && call.isReady()) {
                 var next = waiting.remove();
-                count(-MESSAGE_BYTES - next.size());
+                count(-MESSAGE_OVERHEAD_BYTES - next.size());
                 call.sendMessage(next);
             }
             full &= !waiting.isEmpty();
@@ -120,74 +120,74 @@ sealed interface WatchSender {
     final class Batched implements WatchSender {
         /// The overhead counted for each batch. A batch costs a few hundred bytes, and a client that does not
         /// read could otherwise have thousands of small ones in flight.
-        private static final int PASS_BYTES = 512;
+        private static final int BATCH_OVERHEAD_BYTES = 512;
 
         private static final int MAX_STALLED_TICKS = 10;
 
         private final ServerCall<?, WatchMessage> call;
         private final DirectConnection directConnection;
         private final int stream;
-        private final int room;
+        private final int maxUnsentBytes;
         private final Counter sent;
         private final Runnable ready;
-        private final AtomicLong onTheWay;
+        private final AtomicLong inFlightBytes;
         /// The bytes that are batched or in flight. Increased by the dispatcher thread and decreased on the event loop.
         private final AtomicInteger unsent = new AtomicInteger();
 
         private final WatchMemory memory;
         private final AtomicInteger stalledTicks = new AtomicInteger();
-        private final MessageFramer gathered = new MessageFramer();
+        private final MessageFramer batch = new MessageFramer();
 
         private Batched(
                 ServerCall<?, WatchMessage> call,
                 DirectConnection directConnection,
-                int room,
+                int maxUnsentBytes,
                 Counter sent,
                 Runnable ready,
-                AtomicLong onTheWay,
+                AtomicLong inFlightBytes,
                 WatchMemory memory) {
             this.memory = memory;
             this.call = call;
             this.directConnection = directConnection;
             this.stream = directConnection.beginning();
-            this.room = room;
+            this.maxUnsentBytes = maxUnsentBytes;
             this.sent = sent;
             this.ready = ready;
-            this.onTheWay = onTheWay;
+            this.inFlightBytes = inFlightBytes;
         }
 
         @Override
         public boolean isReady() {
-            return unsent.get() < room;
+            return unsent.get() < maxUnsentBytes;
         }
 
         @Override
         public void send(WatchMessage message) {
-            int before = gathered.size();
+            int before = batch.size();
             try {
-                gathered.add(message);
+                batch.add(message);
             } catch (IOException impossible) {
                 throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
             }
-            int more = gathered.size() - before;
-            unsent.addAndGet(before == 0 ? PASS_BYTES + more : more);
+            int more = batch.size() - before;
+            unsent.addAndGet(before == 0 ? BATCH_OVERHEAD_BYTES + more : more);
             sent.increment();
-            if (gathered.size() >= room / 2) {
+            if (batch.size() >= maxUnsentBytes / 2) {
                 flush(); // so that a long turn does not build one huge batch
             }
         }
 
         @Override
         public void flush() {
-            int length = gathered.size();
+            int length = batch.size();
             if (length > 0) {
-                onTheWay.addAndGet(PASS_BYTES + length);
-                var frames = gathered.take();
+                inFlightBytes.addAndGet(BATCH_OVERHEAD_BYTES + length);
+                var frames = batch.take();
                 memory.sending(frames);
                 directConnection.pass(stream, frames, () -> {
                     memory.sent(frames);
                     stalledTicks.set(0);
-                    gone(length);
+                    onWritten(length);
                 });
             }
         }
@@ -204,11 +204,11 @@ sealed interface WatchSender {
         @Override
         public void drop() {}
 
-        private void gone(int length) {
-            int held = PASS_BYTES + length;
-            onTheWay.addAndGet(-held);
+        private void onWritten(int length) {
+            int held = BATCH_OVERHEAD_BYTES + length;
+            inFlightBytes.addAndGet(-held);
             int left = unsent.addAndGet(-held);
-            if (left < room && left + held >= room) {
+            if (left < maxUnsentBytes && left + held >= maxUnsentBytes) {
                 ready.run();
             }
         }
