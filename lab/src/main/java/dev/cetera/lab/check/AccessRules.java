@@ -35,22 +35,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/// What etcd promises of users and their rights, for whoever is not root:
+/// Checks etcd's auth guarantees for users other than root:
 ///
-/// - While access control is on, nobody reads or writes a key without a right to it: one that was taken back
-///   by the time of the call, and acknowledged so, is no right.
-/// - Who has a right all the time is not turned away for want of it.
-/// - A user gets a token for its password of that time, and for no other; without a password it gets none.
-/// - Nobody is told what only root may ask for.
-/// - Who renews a lease needs no good token: clients get no new one only for that.
+/// - While auth is enabled, no user reads or writes a key without permission. A permission whose revocation was
+///   acknowledged before the call does not count.
+/// - A user who holds a permission throughout a call is not denied for lacking it.
+/// - A user gets a token only with its current password. A user without a password gets none.
+/// - Root-only requests do not succeed for other users.
+/// - A lease renewal needs no valid token, because clients do not reauthenticate just to renew.
 ///
-/// Serializable reads are judged by what the member knows, which may be the past.
+/// Serializable reads are authorized against the member's local state, which may be stale.
 ///
-/// What was asked for and not answered may happen at any time later, or never.
+/// A request without a response may take effect at any later time, or never.
 public final class AccessRules {
     private static final String NAME = "AccessRules";
 
-    /// Something that is so, or is not.
+    /// A statement about the auth state that is true or false at any given time.
     private sealed interface Fact {
         record Enabled() implements Fact {}
 
@@ -64,20 +64,20 @@ public final class AccessRules {
         record NoPassword(String user) implements Fact {}
     }
 
-    /// Made it so, or made it otherwise, at some time in between; [Operation#NEVER] when that is not known.
+    /// The interval in which a change took effect. `ended` is [Operation#NEVER] if the outcome is unknown.
     private record Change(long called, long ended) {}
 
-    /// All that was done to one fact.
+    /// All changes to one fact.
     ///
-    /// @param on      made it so, if they were done
-    /// @param off     made it otherwise, if they were done
-    /// @param perhaps may have made it otherwise, if they were done
+    /// @param on the changes that make it true if they take effect
+    /// @param off the changes that make it false if they take effect
+    /// @param perhaps the changes that may make it false if they take effect
     private record Changes(List<Change> on, List<Change> off, List<Change> perhaps) {
         Changes() {
             this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         }
 
-        /// Whether it may be so at some time in between.
+        /// Returns whether the fact may be true at some time in the interval.
         boolean mayHold(Change during) {
             return on.stream()
                     .anyMatch(one -> one.called() <= during.ended()
@@ -87,7 +87,7 @@ public final class AccessRules {
                                             && other.ended() <= during.called()));
         }
 
-        /// Whether it is surely so all the time in between.
+        /// Returns whether the fact is certainly true throughout the interval.
         boolean holds(Change during) {
             return on.stream()
                     .anyMatch(one -> one.ended() <= during.called()
@@ -115,21 +115,21 @@ public final class AccessRules {
         this.history = history;
     }
 
-    /// Holds all that users were told against all that was done to their rights.
+    /// Checks every response to a user against the recorded changes to users, roles and permissions.
     ///
-    /// @throws Violation when somebody was told what he had no right to, or turned away in spite of one
+    /// @throws Violation if a request succeeded without permission or was denied despite it
     public static void check(History history) {
         if (history.operations().stream().allMatch(operation -> operation.user().equals(Operation.ROOT))) {
             return;
         }
         var rules = new AccessRules(history);
-        // Whom a change takes something from must be known first.
+        // Grants are recorded first, because a revocation applies only to facts that are already known.
         history.operations().forEach(rules::noteGrants);
         history.operations().forEach(rules::noteLosses);
         history.operations().forEach(rules::checkAnswer);
     }
 
-    // ---- what was done to rights ----
+    // Changes to the auth state
 
     private Changes changes(Fact fact) {
         return facts.computeIfAbsent(fact, _ -> new Changes());
@@ -214,7 +214,7 @@ public final class AccessRules {
         });
     }
 
-    /// Another right to the same range may take the place of the one before.
+    /// Records that a grant may replace the role's earlier permission on the same range.
     private void replace(Operation operation, AuthRoleGrantPermissionRequest grant) {
         facts.forEach((fact, changes) -> {
             if (fact instanceof Fact.Granted(var role, var permission)
@@ -229,7 +229,7 @@ public final class AccessRules {
         });
     }
 
-    // ---- what users were told ----
+    // Responses
 
     private void checkAnswer(Operation operation) {
         if (operation.request() instanceof AuthenticateRequest login) {
@@ -289,8 +289,8 @@ public final class AccessRules {
         return request instanceof HashKVRequest || request instanceof AuthUserListRequest;
     }
 
-    /// A member that lags may not know that access control is on. One that takes a token knows all that was before
-    /// it.
+    /// Checks that a root-only request did not succeed. A lagging member may not know that auth is enabled, but one
+    /// that accepts a token has applied everything before that token was issued.
     private void checkForRoot(Operation operation) {
         var login = history.operations().stream()
                 .filter(other -> other.client() == operation.client()
@@ -331,7 +331,7 @@ public final class AccessRules {
         }
     }
 
-    /// To which a user has a right, as far as the facts for it are there.
+    /// Returns the ranges that the user may access, counting only the facts that satisfy the predicate.
     private List<KeyRange> ranges(String user, Use use, Predicate<Changes> isThere) {
         var ranges = new ArrayList<KeyRange>();
         facts.forEach((fact, changes) -> {
@@ -345,7 +345,7 @@ public final class AccessRules {
         return ranges;
     }
 
-    // ---- what requests need ----
+    // Required permissions
 
     private static void addNeeds(Message request, List<RequiredPermission> needs) {
         switch (request) {
@@ -373,7 +373,7 @@ public final class AccessRules {
         }
     }
 
-    /// In both branches, and at every depth.
+    /// Adds the permissions that a transaction's operation requires, including both branches of nested transactions.
     private static void addNeeds(RequestOp op, List<RequiredPermission> needs) {
         switch (op.getRequestCase()) {
             case REQUEST_RANGE -> addNeeds(op.getRequestRange(), needs);
@@ -384,7 +384,7 @@ public final class AccessRules {
         }
     }
 
-    /// Who hangs a key on a lease needs rights to all its keys.
+    /// Returns whether the request attaches a key to a lease, which requires permission on all keys of that lease.
     private static boolean dependsOnLeases(Message request) {
         return Requests.puts(request).stream().anyMatch(put -> put.getLease() != 0);
     }

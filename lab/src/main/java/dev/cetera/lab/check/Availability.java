@@ -14,13 +14,13 @@ public final class Availability {
 
     private Availability() {}
 
-    /// Looks at all calls that were made in a time of calm.
+    /// Checks all calls made during a fault-free period.
     ///
-    /// @param from    when all had been calm for a while
-    /// @param until   up to here clients waited for their answers, however long
-    /// @param members that were there all the time
-    /// @return how many calls that were
-    /// @throws Violation when one of them has no outcome
+    /// @param from the start of the period, some time after the last fault
+    /// @param until the end of the period, in which clients waited for responses without a timeout
+    /// @param members the members that were running throughout
+    /// @return the number of calls checked
+    /// @throws Violation if a call has no definite outcome
     public static int check(History history, long from, long until, Set<String> members) {
         var calls = history.operations().stream()
                 .filter(call -> call.called() >= from && call.called() < until && members.contains(call.member()))

@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class BackendInvariants {
     private BackendInvariants() {}
 
-    /// Looks at what a member's backend has committed to its file.
+    /// Checks the committed state of a member's backend.
     ///
-    /// @param members of the cluster, after the same entries
-    /// @return the first fault, in a sentence
+    /// @param members the cluster membership at the same applied index
+    /// @return a description of the first violation, if any
     public static Optional<String> fault(Backend backend, Membership members) throws IOException {
         try (var snapshot = backend.snapshot()) {
             var left = leftBehind(snapshot);

@@ -18,25 +18,25 @@ import dev.cetera.mvcc.Outcome.Refused;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// An operation as the search for an order sees it: when it may take effect, at which revisions, and what must
-/// come of it then. Immutable.
+/// An operation as input to the linearizability search: the times and revisions at which it may take effect, and its
+/// expected result. Immutable.
 ///
-/// @param request with the id that the member gave a lease
-/// @param ended   [Operation#NEVER] where the outcome is unknown
-/// @param from    the first revision of the store before the operation, as its answer tells it
-/// @param until   the last such revision
+/// @param request the request; a lease grant includes the ID that the member assigned
+/// @param ended the response time, or [Operation#NEVER] if the outcome is unknown
+/// @param from the lowest store revision that can precede the operation, according to its response
+/// @param until the highest such revision
 record Call(Operation operation, Kind kind, Message request, long called, long ended, long from, long until) {
     enum Kind {
-        /// Made a revision, the one after `from`.
+        /// Created revision `from + 1`.
         WRITE,
-        /// Changed nothing; it shows one revision.
+        /// Changed nothing and observed one revision.
         READ,
         COMPACTION,
         GRANT,
         REVOCATION,
-        /// For a reason that lies in the state.
+        /// Was rejected because of the store's state.
         REFUSED,
-        /// May take effect or not, and changes something if it does.
+        /// A mutation that may or may not have taken effect.
         UNKNOWN
     }
 
@@ -49,8 +49,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
 
     private static final long ANY = Long.MAX_VALUE;
 
-    /// The operation as a call; null for what has no place in the order: it changes nothing and may be
-    /// answered from the past.
+    /// Returns the call for an operation, or null if it needs no linearization point, such as a serializable read.
     static @Nullable Call of(Operation operation) {
         if (Requests.isSerializable(operation.request()) || !isOrdered(operation.request())) {
             return null;
@@ -92,7 +91,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
 
     private static @Nullable Call refused(Operation operation, String text) {
         if (text.equals(Refusal.NO_SPACE.text())) {
-            // What was proposed before the alarm is applied all the same.
+            // A request proposed before the NOSPACE alarm is still applied.
             return unknown(operation);
         }
         return BY_STATE.contains(text) && RequestValidity.refusal(operation.request()) == null
@@ -104,9 +103,9 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
         boolean without = switch (operation.request()) {
             case RangeRequest _ -> true;
             case TxnRequest txn -> Requests.isReadOnly(txn);
-            // Nobody can have used a lease whose id nobody was told.
+            // No client can have used a lease whose assigned ID was never returned.
             case LeaseGrantRequest grant -> grant.getID() == 0;
-            // A lease may end at any time anyhow.
+            // An unknown revocation is equivalent to an expiry, which may happen at any time.
             case LeaseRevokeRequest _ -> true;
             default -> false;
         };
@@ -124,7 +123,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
                 && refused.text().equals(why.text());
     }
 
-    /// Whether it has to do with keys alone: it reads or writes them, and is not refused.
+    /// Returns whether this call only reads or writes keys and was not rejected.
     boolean isOfKeys() {
         return switch (kind) {
             case WRITE, READ -> true;
@@ -133,7 +132,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
         };
     }
 
-    /// Whether this is what must come of it.
+    /// Returns whether the model's step matches the observed outcome.
     boolean fits(State.Step step) {
         return switch (operation.outcome()) {
             case Outcome.Refused refused ->

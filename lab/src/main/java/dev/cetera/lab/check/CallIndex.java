@@ -23,39 +23,42 @@ final class CallIndex {
     private final List<Call> calls = new ArrayList<>();
     private final BitSet done = new BitSet();
 
-    /// Those done, in order, so that the newest can be undone.
+    /// The linearized calls in order, used as an undo stack.
     private final int[] trail;
 
     private int trailSize;
 
-    /// Those that must be done, the one that ended first in front.
+    /// The calls that must be linearized, sorted by end time.
     private final int[] byEnd;
 
-    /// Where each call stands in `byEnd`, and in `others`; behind the end when it doesn't.
+    /// Each call's position in `byEnd` and, in the next field, in `others`. It is the array's length if the call is
+    /// absent.
     private final int[] rankByEnd;
 
     private final int[] rankOfOther;
 
-    /// Invariant: all before are done.
+    /// A position in `byEnd`. Invariant: all calls before it are linearized.
     private int firstByEnd;
     private int undone;
 
     private final Map<Long, Integer> writes = new HashMap<>();
     private final Map<Long, int[]> reads = new HashMap<>();
 
-    /// Neither write nor read, but must be done: by the time of the call.
+    /// The calls that must be linearized but are neither writes nor reads, sorted by invocation time.
     private final int[] others;
 
     private int firstOther;
     private final int[] unknowns;
 
-    /// How many calls have to be done before the store leaves a revision.
+    /// For each revision, the number of calls that must still be linearized before the store advances past it.
     private final Map<Long, int[]> due = new HashMap<>();
 
     private final long[] salts;
     private long print;
 
-    /// @param depth which calls have a place
+    /// Indexes a history.
+    ///
+    /// @param depth selects the calls to include
     CallIndex(History history, LinearizabilitySearch.Depth depth) {
         for (var operation : history.operations()) {
             var call = Call.of(operation);
@@ -113,13 +116,13 @@ final class CallIndex {
         return ranks;
     }
 
-    // ---- what there is ----
+    // Queries
 
     Call call(int number) {
         return calls.get(number);
     }
 
-    /// The answered operation that made a revision, -1 for none.
+    /// Returns the acknowledged write that created a revision, or -1 if there is none.
     int writeOf(long revision) {
         return writes.getOrDefault(revision, -1);
     }
@@ -136,23 +139,23 @@ final class CallIndex {
         return done.get(number);
     }
 
-    /// All that must be done are.
+    /// Returns whether all required calls are linearized.
     boolean isComplete() {
         return undone == 0;
     }
 
-    /// How many are done.
+    /// Returns the number of linearized calls.
     int progress() {
         return trailSize;
     }
 
-    /// Whether nothing has to come before the store leaves this revision.
+    /// Returns whether no call remains to be linearized before the store advances past this revision.
     boolean mayLeave(long revision) {
         var left = due.get(revision);
         return left == null || left[0] == 0;
     }
 
-    /// Who is called later has to wait.
+    /// Returns the earliest end time of a pending call. Calls invoked after it cannot be linearized yet.
     long limit() {
         while (firstByEnd < byEnd.length && done.get(byEnd[firstByEnd])) {
             firstByEnd++;
@@ -160,13 +163,13 @@ final class CallIndex {
         return firstByEnd < byEnd.length ? calls.get(byEnd[firstByEnd]).ended() : Operation.NEVER;
     }
 
-    /// The one that all others wait for; null when none is left.
+    /// Returns the pending call that ended first, or null if none is left.
     @Nullable
     Call mostUrgent() {
         return limit() == Operation.NEVER ? null : calls.get(byEnd[firstByEnd]);
     }
 
-    /// Grants, revocations, compactions and refusals that may have their place now.
+    /// Returns the grants, revocations, compactions and rejected calls that may be linearized now.
     List<Integer> others(long limit) {
         while (firstOther < others.length && done.get(others[firstOther])) {
             firstOther++;
@@ -180,12 +183,12 @@ final class CallIndex {
         return open;
     }
 
-    /// Nearly certainly another number when other calls are done.
+    /// Returns a hash of the set of linearized calls. Collisions are very unlikely.
     long print() {
         return print;
     }
 
-    // ---- the order grows and shrinks ----
+    // Linearizing and backtracking
 
     void take(int number) {
         done.set(number);
@@ -193,7 +196,7 @@ final class CallIndex {
         count(number, -1);
     }
 
-    /// Back to when so many were done.
+    /// Backtracks until only `progress` calls are linearized.
     void backTo(int progress) {
         while (trailSize > progress) {
             int number = trail[--trailSize];

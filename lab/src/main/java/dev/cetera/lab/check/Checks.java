@@ -4,17 +4,16 @@ import dev.cetera.lab.history.History;
 import java.util.HashSet;
 import java.util.Set;
 
-/// All promises at once.
+/// Runs all checkers that need only a history.
 public final class Checks {
     private static final int MAX_DOUBTS = 20;
 
     private Checks() {}
 
-    /// Holds a history against every promise.
+    /// Checks a history against every guarantee.
     ///
-    /// @return what happened; to be asked whether it [is decided][Linearization#isDecided]
-    /// @throws Violation of the first promise that is found broken, with the smallest history that still
-    ///     breaks it
+    /// @return the linearization; the caller must check [Linearization#isDecided]
+    /// @throws Violation for the first violated guarantee, with the smallest failing history found
     public static Linearization check(History history, TimeTolerance timeTolerance) {
         try {
             return checkOnce(history, timeTolerance);
@@ -23,7 +22,7 @@ public final class Checks {
         }
     }
 
-    /// As [#check], and a violation carries the whole history.
+    /// Like [#check], but does not shrink the history of a violation.
     static Linearization checkOnce(History history, TimeTolerance timeTolerance) {
         return checkOnce(history, timeTolerance, StrictSerializability.MAX_STEPS);
     }
@@ -39,7 +38,7 @@ public final class Checks {
             if (tentativeViolation == null) {
                 return linearization;
             }
-            // Who made a revision that nobody saw may be anybody's guess: is there a story without this one?
+            // The cause of an unobserved revision is a guess. Retry with this lease expiry excluded.
             if (excluded.size() == MAX_DOUBTS || !excluded.add(tentativeViolation.end())) {
                 throw tentativeViolation.violation();
             }

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 /// One stream of a watch compared with the linearization: its request, the events it received, and the events it should
 /// have received. Immutable.
 final class ExpectedWatchStream {
-    /// An event as it was told.
+    /// A received event.
     ///
-    /// @param response counts the responses of the stream
+    /// @param response the index of the stream's response that carried it
     record Arrival(int response, long at, Event event) {
         long revision() {
             return event.getKv().getModRevision();
@@ -31,7 +31,7 @@ final class ExpectedWatchStream {
         }
     }
 
-    /// Where it began is unknown: it wanted what is new, and was not told from when on that counts.
+    /// An unknown start revision: the watch started at the current revision and received no response.
     static final long NOWHERE = Long.MAX_VALUE;
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -44,7 +44,9 @@ final class ExpectedWatchStream {
     private final long start;
     private final List<Arrival> arrivals = new ArrayList<>();
 
-    /// @param number counts the streams of the watch
+    /// Creates the expectation for one stream.
+    ///
+    /// @param number the index of the stream within the watch
     ExpectedWatchStream(History history, Linearization linearization, Watch watch, int number) {
         this.history = history;
         this.linearization = linearization;
@@ -60,7 +62,7 @@ final class ExpectedWatchStream {
         }
     }
 
-    /// The keys of a watch. No key stands for the first of all.
+    /// Returns the watched key range. An empty key means the smallest key.
     static KeyRange range(WatchCreateRequest request) {
         return KeyRange.of(request.getKey().isEmpty() ? ZERO : request.getKey(), request.getRangeEnd());
     }
@@ -87,7 +89,7 @@ final class ExpectedWatchStream {
         return watch.legs().get(number);
     }
 
-    /// The streams of the watch before this one.
+    /// Returns the earlier streams of the same watch.
     List<Watch.WatchStream> before() {
         return watch.legs().subList(0, number);
     }
@@ -96,7 +98,7 @@ final class ExpectedWatchStream {
         return range;
     }
 
-    /// The first revision that it is to be told of, or [#NOWHERE].
+    /// Returns the first revision that the stream should receive, or [#NOWHERE].
     long first() {
         return start;
     }
@@ -105,7 +107,7 @@ final class ExpectedWatchStream {
         return arrivals;
     }
 
-    /// Whether it was to be told of all that there is.
+    /// Returns whether the stream must have received all events by the end of the history.
     boolean isFinished() {
         return history.settled() && leg().end() == Watch.End.HISTORY;
     }
@@ -124,7 +126,8 @@ final class ExpectedWatchStream {
                         .contains(event.getType() == Event.EventType.PUT ? FilterType.NOPUT : FilterType.NODELETE);
     }
 
-    /// The events of a revision that it is to be told of; none of one that nobody knows of.
+    /// Returns the events of a revision that the stream should receive. The list is empty for a revision outside
+    /// the linearization.
     List<Event> wanted(long revision) {
         if (revision < 2 || revision > linearization.revision()) {
             return List.of();
@@ -134,7 +137,7 @@ final class ExpectedWatchStream {
                 .toList();
     }
 
-    /// Compactions that may have been carried out by a time.
+    /// Returns the compactions that may have taken effect by the given time.
     Stream<CompactionRequest> compactionsBy(long at) {
         return history.operations().stream()
                 .filter(operation -> operation.called() <= at && !(operation.outcome() instanceof Outcome.Refused))

@@ -24,7 +24,7 @@ final class HistoryShrinker {
     private static final long BUDGET = 400_000;
     private static final int MAX_TRIES = 300;
 
-    /// Of one search: a history that takes longer to judge is no use.
+    /// The step limit of one search. A candidate that takes longer to check is discarded.
     private static final int MAX_STEPS = 20_000;
 
     private final TimeTolerance timeTolerance;
@@ -47,7 +47,7 @@ final class HistoryShrinker {
         return historyShrinker.best;
     }
 
-    /// Whether this one breaks the promise, too. If so it is the best by now.
+    /// Returns whether the candidate violates the same guarantee, and if so keeps it as the best so far.
     private boolean isWorth(History smaller) {
         long cost = smaller.operations().size() + 10L;
         for (var watch : smaller.watches()) {
@@ -72,7 +72,7 @@ final class HistoryShrinker {
         }
     }
 
-    // ---- a beginning ----
+    // Shortest failing prefix
 
     private void cutTheEnd() {
         var whole = best.history();
@@ -92,7 +92,7 @@ final class HistoryShrinker {
         cutWatches(at);
     }
 
-    /// Of what the watches were told, too, only the beginning: by the time of each response.
+    /// Shortens the prefix further by bisecting on the arrival times of watch responses.
     private void cutWatches(long from) {
         var whole = best.history();
         var times = whole.watches().stream()
@@ -148,7 +148,7 @@ final class HistoryShrinker {
         return operation.with(Operation.NEVER, new Outcome.Unknown("forgotten"));
     }
 
-    // ---- less ----
+    // Removing watches and operations
 
     private void dropWatches() {
         for (int size = best.history().watches().size(); size >= 1; size /= 2) {
@@ -163,7 +163,7 @@ final class HistoryShrinker {
         }
     }
 
-    /// Takes away ever smaller pieces, as long as that goes well.
+    /// Applies `change` to ever smaller chunks of operations, keeping each result that still fails.
     private void dropOperations(UnaryOperator<@Nullable Operation> change) {
         for (int size = best.history().operations().size(); size >= 1; size /= 2) {
             for (int from = 0; from < best.history().operations().size() && tries > 0 && budget > 0; ) {
@@ -192,13 +192,14 @@ final class HistoryShrinker {
         return changed;
     }
 
-    /// Whatever may have made a revision stays: without it, that revision would be what is wrong.
+    /// Returns null if the operation can be removed. An operation that may have created a revision is kept, because
+    /// that revision would otherwise be a new violation.
     private static @Nullable Operation without(@Nullable Operation operation) {
         if (operation == null || operation.outcome() instanceof Outcome.Refused) {
             return null;
         }
         if (Requests.isAboutAccounts(operation.request())) {
-            return operation; // without it, what somebody was allowed would be what is wrong
+            return operation; // removing it would make permitted requests look unauthorized
         }
         return switch (operation.request()) {
             case PutRequest _, DeleteRangeRequest _, LeaseGrantRequest _, LeaseRevokeRequest _, CompactionRequest _ ->
@@ -208,7 +209,8 @@ final class HistoryShrinker {
         };
     }
 
-    /// But for the number of a lease that the member chose: others may use it.
+    /// Marks the outcome as unknown, except for a grant with a server-assigned lease ID, which other operations may
+    /// use.
     private static @Nullable Operation forgotten(@Nullable Operation operation) {
         if (operation == null || operation.outcome() instanceof Outcome.Unknown) {
             return operation;

@@ -1,4 +1,4 @@
 package dev.cetera.lab.check;
 
-/// A lease that ended by itself with a revision.
+/// A lease expiry and the revision that it created.
 record LeaseEnd(long lease, long revision) {}

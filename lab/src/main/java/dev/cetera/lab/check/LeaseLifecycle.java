@@ -13,14 +13,13 @@ import org.jspecify.annotations.Nullable;
 final class LeaseLifecycle {
     private static final long SECOND = 1_000_000_000;
 
-    /// A member that has not answered a renewal by then has given it up: its own limit is 7 seconds by
-    /// default.
+    /// The time after which a member has abandoned a pending renewal. Its own timeout is 7 seconds by default.
     private static final long LINGER = 10 * SECOND;
 
-    /// Later than anything, and yet something can be added to it.
+    /// A time in the far future to which durations can be added without overflow.
     private static final long FAR = Long.MAX_VALUE / 4;
 
-    /// The lease was granted or renewed at some time in between.
+    /// A grant or renewal that took effect at some time between `called` and `ended`.
     private record Renewal(long called, long ended, long ttlNanos, Operation operation) {}
 
     /// Records that the lease existed, or did not exist, at some time in an interval.
@@ -52,7 +51,7 @@ final class LeaseLifecycle {
         return id;
     }
 
-    // ---- gathering ----
+    // Recording
 
     void granted(Operation operation, long ttlSeconds) {
         grants.add(new Renewal(operation.called(), operation.ended(), ttlSeconds * SECOND, operation));
@@ -70,7 +69,7 @@ final class LeaseLifecycle {
         unknownRenewals.add(operation);
     }
 
-    /// One that may have been carried out.
+    /// Records a revocation that may have taken effect.
     void revocation(Operation operation) {
         revocations.add(operation);
     }
@@ -79,7 +78,7 @@ final class LeaseLifecycle {
         gone.add(new Observation(operation.called(), operation.ended(), 0, Transcript.line(operation)));
     }
 
-    /// It ended with this revision, as far as can be told.
+    /// Records the revision at which the lease ended, according to the linearization.
     void ended(Linearization.RevisionRecord end) {
         long revision = end.operation() == null ? end.revision() : 0;
         gone.add(new Observation(end.notBefore(), end.notAfter(), revision, "its end was revision " + end.revision()));
@@ -93,7 +92,7 @@ final class LeaseLifecycle {
         alive.add(new Observation(at, at, 0, how));
     }
 
-    // ---- judging ----
+    // Checking
 
     boolean mayBeGranted(long ttlSeconds) {
         return !unknownGrants.isEmpty() || grants.stream().anyMatch(grant -> grant.ttlNanos() == ttlSeconds * SECOND);
@@ -104,8 +103,8 @@ final class LeaseLifecycle {
                 || grants.stream().anyMatch(grant -> grant.called() <= at);
     }
 
-    /// Until when it surely lives, as far as any member must know that is asked now; before everything where there
-    /// is a doubt.
+    /// Returns the time until which every member queried by this operation must report the lease as alive, or
+    /// `Long.MIN_VALUE` if that is uncertain.
     long surelyUntil(Operation question, TimeTolerance timeTolerance) {
         boolean isKnown = question.called() >= timeTolerance.currentSince()
                 && grants.size() == 1
@@ -120,7 +119,7 @@ final class LeaseLifecycle {
                         .reduce(Long.MIN_VALUE, Math::max);
     }
 
-    /// Null when nothing is wrong.
+    /// Returns the first violation for this lease, or null if there is none.
     @Nullable
     Failure complaint(TimeTolerance timeTolerance) {
         var failure = early(timeTolerance);
@@ -158,17 +157,17 @@ final class LeaseLifecycle {
         return null;
     }
 
-    /// When it may end by itself at the earliest.
+    /// Returns the earliest time at which the lease may expire after this renewal.
     private static long least(Renewal renewal, TimeTolerance timeTolerance) {
         return renewal.called() + (long) (renewal.ttlNanos() * (1 - timeTolerance.clockRate()));
     }
 
-    /// Whether the lease, gone as it is, was there and renewed before.
+    /// Returns whether the observed end came after the renewal.
     private boolean isAfter(Observation end, Renewal renewal) {
         if (end.earliest() >= renewal.ended()) {
             return true;
         }
-        // A lease that is granted once is never renewed after its end.
+        // A lease that was granted only once cannot be renewed after its end.
         boolean once = grants.size() == 1 && unknownGrants.isEmpty();
         return once && end.earliest() >= grants.getFirst().ended();
     }
@@ -178,9 +177,9 @@ final class LeaseLifecycle {
                 .anyMatch(revocation -> revocation.called() <= end.latest() && revocation.ended() >= renewal.called());
     }
 
-    /// An entry names a lease by its id alone. The revocation that a leader proposes because a life is over
-    /// may find the id granted anew, if a client had revoked it meanwhile and the leader had not applied that
-    /// yet. That is so for a short time after the new grant only.
+    /// Returns whether the end may be the expiry of an earlier lease with the same ID. A revocation entry carries
+    /// only the ID, so it can hit a new lease if a client revoked and regranted that ID before the leader had
+    /// applied either request. This is possible only shortly after the new grant.
     private boolean mayBeMeantForAnEarlierLife(Renewal renewal, Observation end, TimeTolerance timeTolerance) {
         return allGrants().stream()
                 .filter(grant -> grant.called() <= renewal.called()
@@ -231,8 +230,8 @@ final class LeaseLifecycle {
         return null;
     }
 
-    /// When it must have ended that was seen there, without the overdue. What was called only while it was seen has
-    /// not renewed it, for that takes a living lease; but it may have been granted anew.
+    /// Returns the time by which the observed lease must have expired, excluding the allowed delay. A renewal
+    /// invoked during the observation does not count, since it needs a live lease; a new grant does.
     private long due(Observation seen, TimeTolerance timeTolerance) {
         long ttl = 0;
         long due = Long.MIN_VALUE;
@@ -248,7 +247,7 @@ final class LeaseLifecycle {
             }
         }
         if (due == Long.MIN_VALUE) {
-            // It was granted only then, or later.
+            // The lease was granted only after the observation.
             return Long.MAX_VALUE;
         }
         for (var electionWindow : timeTolerance.upheavals()) {

@@ -27,18 +27,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What etcd promises of leases:
+/// Checks etcd's lease guarantees:
 ///
-/// - None ends by itself before its time is over, counted from when its last acknowledged renewal was sent.
-/// - None lives on for long after the last moment when it may have been renewed: [TimeTolerance] says for how long.
-/// - Who was told that a lease is gone is not told later that it was renewed.
-/// - A renewal and a question for the time left name the time that was granted; a lease that is gone has
-///   neither time nor keys; the keys that are named were attached at one revision,
-///   or on the way to the next; nobody lists a lease
-///   that nobody asked for.
-/// - While no member lags, no less time is left than there must be, and a list lacks no lease that must live.
+/// - A lease does not expire before its TTL has elapsed since the last acknowledged renewal was sent.
+/// - A lease expires soon after its latest possible deadline; [TimeTolerance] sets the bound.
+/// - Once a lease is reported missing, no later renewal succeeds.
+/// - KeepAlive and TimeToLive report the granted TTL. An ended lease has no TTL and no keys. The reported keys match
+///   one revision or a state between it and the next. Only requested leases are listed.
+/// - While no member lags, the remaining TTL is not too low and no live lease is missing from a list.
 ///
-/// That the keys of a lease go with it, in one revision, [StrictSerializability] sees to.
+/// [StrictSerializability] checks that a lease's keys are deleted with it, in one revision.
 public final class LeaseRules {
     static final String NAME = "LeaseRules";
 
@@ -60,11 +58,11 @@ public final class LeaseRules {
     /// lease.
     record TentativeViolation(LeaseEnd end, Violation violation) {}
 
-    /// Holds all that was said of leases against each other.
+    /// Checks all lease observations of a history for consistency.
     ///
-    /// @param linearization of the same history, decided
-    /// @return null when all promises are kept
-    /// @throws Violation when a promise about a lease is broken
+    /// @param linearization a decided linearization of the same history
+    /// @return a violation that depends on the linearization, or null if all guarantees hold
+    /// @throws Violation if a lease guarantee is violated regardless of the linearization
     static @Nullable TentativeViolation check(
             History history, Linearization linearization, TimeTolerance timeTolerance) {
         return new LeaseRules(history, linearization, timeTolerance).check();
@@ -102,7 +100,7 @@ public final class LeaseRules {
         return leases.computeIfAbsent(id, LeaseLifecycle::new);
     }
 
-    // ---- what is known ----
+    // Recording observations
 
     private void note(Operation operation) {
         switch (operation.outcome()) {
@@ -175,7 +173,7 @@ public final class LeaseRules {
         }
     }
 
-    /// A key that is there in the end, and whose deletion a watch would have told of, has a living lease.
+    /// Records that a lease is alive at the end if it still has a key whose deletion a watch would have reported.
     private void noteKeysAtTheEnd() {
         long end = 0;
         for (var operation : history.operations()) {
@@ -196,7 +194,7 @@ public final class LeaseRules {
                         && ExpectedWatchStream.range(watchStream.request()).contains(key));
     }
 
-    // ---- single answers ----
+    // Individual responses
 
     private void checkAnswer(Operation operation) {
         if (!(operation.outcome() instanceof Outcome.Answered(var response))) {
@@ -285,7 +283,8 @@ public final class LeaseRules {
         throw violation(Transcript.line(operation) + ": it never had just these keys");
     }
 
-    /// The leader names the keys, and may be ahead of the member whose revision is in the header.
+    /// Returns the newest revision that can exist at the given time. The leader supplies the keys, and may be ahead
+    /// of the revision in the responding member's header.
     private long newestBy(long time) {
         return linearization.chapters().stream()
                 .takeWhile(revisionRecord -> revisionRecord.notBefore() <= time)
@@ -293,7 +292,8 @@ public final class LeaseRules {
                 .reduce(1, Math::max);
     }
 
-    /// Nobody stops the work for this answer: it may be given amid a transaction, with some of its changes.
+    /// Returns whether the reported keys lie between two revisions. TimeToLive runs concurrently with apply, so it
+    /// may see part of a transaction.
     private static boolean isBetween(Set<ByteString> before, Set<ByteString> named, Set<ByteString> after) {
         return named.stream().allMatch(key -> before.contains(key) || after.contains(key))
                 && before.stream().allMatch(key -> named.contains(key) || !after.contains(key));

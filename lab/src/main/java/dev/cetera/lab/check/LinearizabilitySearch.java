@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
 /// effects are deferred until needed: a lease without keys expires when a response reports it missing, and a grant or
 /// compaction with unknown outcome takes effect when a response depends on it.
 final class LinearizabilitySearch {
-    /// What is looked at.
+    /// The part of the history that a search covers.
     enum Depth {
-        /// Keys alone: every lease is there all the time, and may take its keys with it at any time; nothing
-        /// is compacted, no refusal counts. Where this has no order nothing has, and that shows soon: there is
-        /// little to choose.
+        /// Only key operations. Every lease always exists and may delete its keys at any time; compactions and
+        /// rejections are ignored. This relaxation has few choices and fails fast, and if it has no order,
+        /// neither does the full history.
         KEYS,
         ALL
     }
 
-    /// What the search came to.
+    /// The result of a search.
     sealed interface Result {
         record Found(List<Transition> turns, State last) implements Result {}
 
@@ -71,7 +71,7 @@ final class LinearizabilitySearch {
 
     private record Tried(long state, long done) {}
 
-    /// A moment of the search.
+    /// A node on the search path.
     private static final class Node {
         final State state;
         final @Nullable Transition turn;
@@ -104,10 +104,12 @@ final class LinearizabilitySearch {
     private int furthest = -1;
     private String complaint = "";
 
-    /// @param revisionObservations    with which every revision must agree
-    /// @param hints    with which it should, where there is a choice
-    /// @param excluded what did not happen
-    /// @param maxSteps after so many moves the search gives up
+    /// Prepares a search.
+    ///
+    /// @param revisionObservations the observations that every revision must match
+    /// @param hints the observations to prefer when there is a choice
+    /// @param excluded the lease expiries to rule out
+    /// @param maxSteps the number of moves after which the search gives up
     LinearizabilitySearch(
             History history,
             Depth depth,
@@ -160,7 +162,7 @@ final class LinearizabilitySearch {
         }
     }
 
-    /// Whoever alone puts a value to a key made the revision where it was seen.
+    /// Pins an unknown operation to a revision if it is the only writer of a key and value observed at that revision.
     private void noteUniquePuts(History history) {
         record Value(ByteString key, ByteString value) {}
         var counts = new HashMap<Value, Integer>();
@@ -271,11 +273,11 @@ final class LinearizabilitySearch {
         return Math.min(table.limit(), revisionObservations.knownBy(state.revision() + 1));
     }
 
-    // ---- what changes nothing ----
+    // Calls without effects
 
-    /// Gives its place to all that changes nothing and fits here.
+    /// Linearizes all reads and rejected calls that match this state.
     ///
-    /// @return false when an answer of this revision is wrong
+    /// @return false if a read at this revision has a wrong response
     private boolean settle(State state) {
         boolean more = true;
         while (more) {
@@ -315,7 +317,7 @@ final class LinearizabilitySearch {
         }
     }
 
-    // ---- what changes something ----
+    // Calls with effects
 
     private List<Move> moves(State state) {
         long limit = limit(state);
@@ -345,9 +347,8 @@ final class LinearizabilitySearch {
                 default -> {}
             }
         }
-        // After what others demand: until that has its place, requests that were sent later can't be looked at, and
-        // only leases that end could have made the revision. One that nobody was shown is only to make an answer
-        // right.
+        // These moves come last: until the calls above are linearized, later requests are not eligible, and only lease
+        // expiries could explain the revision. A revision that no client observed is tried only to explain a response.
         if (mayLeave && (write < 0 || !isKnown)) {
             addUnanswered(state, open, limit, moves);
         }
@@ -393,7 +394,7 @@ final class LinearizabilitySearch {
             return;
         }
         var step = state.apply(call.request());
-        // What it did depends on what was there, and may have been shown where its answer does not tell.
+        // The write's events depend on the state, and other observations may show more of them than its response does.
         if (call.fits(step)
                 && revisionObservations.allow(
                         step.after().revision(),
@@ -407,7 +408,7 @@ final class LinearizabilitySearch {
         complain(state, call);
     }
 
-    /// Who can have made the next revision, which no answered write made.
+    /// Adds the candidate causes of the next revision, which no acknowledged write created.
     private void addUnanswered(State state, List<Integer> open, long limit, List<Move> moves) {
         var likely = new ArrayList<Move>();
         var others = new ArrayList<Move>();
@@ -463,7 +464,7 @@ final class LinearizabilitySearch {
         }
     }
 
-    /// A revocation of a lease without keys makes no revision.
+    /// Adds the revocation of a lease without keys, which creates no revision.
     private void addSilentRevocation(State state, int number, long limit, List<Move> moves) {
         var call = table.call(number);
         var step = state.apply(call.request());
@@ -477,16 +478,16 @@ final class LinearizabilitySearch {
         }
     }
 
-    // ---- what is put off until it is demanded ----
+    // Deferred effects
 
-    /// What would make a refusal right.
+    /// Adds the moves that could explain a rejected call.
     private void addDemands(State state, Call refused, long limit, List<Move> moves) {
         if (refused.isRefusedFor(Refusal.LEASE_NOT_FOUND)) {
             for (var put : Requests.puts(refused.request())) {
                 addSilentEnd(state, put.getLease(), moves);
             }
         } else {
-            // The reason was another than that a lease is missing.
+            // The call failed for another reason, so its leases must have existed.
             addUnknownGrants(state, refused, limit, moves);
         }
         switch (refused.request()) {

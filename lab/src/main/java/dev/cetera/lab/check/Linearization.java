@@ -38,7 +38,9 @@ public final class Linearization {
         this.undecided = undecided;
     }
 
-    /// @param chapters from revision 2 on, without a gap
+    /// Returns a decided linearization.
+    ///
+    /// @param chapters one record per revision, contiguous from revision 2
     static Linearization of(List<RevisionRecord> chapters, State last) {
         return new Linearization(chapters, last, null);
     }
@@ -47,38 +49,38 @@ public final class Linearization {
         return new Linearization(List.of(), State.EMPTY, why);
     }
 
-    /// False when no order of the operations was found within the bounds of the search. Then there are no
-    /// chapters, and nobody knows whether the history is right.
+    /// Returns false if the search reached its step limit. In that case there are no revision records, and the
+    /// history is neither confirmed nor refuted.
     public boolean isDecided() {
         return undecided == null;
     }
 
-    /// Why the search gave up; null when it did not.
+    /// Returns why the search gave up, or null if it did not.
     public @Nullable String undecided() {
         return undecided;
     }
 
-    /// One for each revision, from 2 on.
+    /// Returns one record per revision, starting at revision 2.
     public List<RevisionRecord> chapters() {
         return chapters;
     }
 
-    /// The newest revision that anybody knows of.
+    /// Returns the newest known revision.
     public long revision() {
         return chapters.size() + 1L;
     }
 
-    /// What happened at a revision, from 2 to [#revision].
+    /// Returns the record of a revision between 2 and [#revision].
     public RevisionRecord chapter(long revision) {
         return chapters.get((int) revision - 2);
     }
 
-    /// All keys in order, as they were at a revision.
+    /// Returns all key-values at a revision, sorted by key.
     public List<KeyValue> keysAt(long revision) {
         return last.keysAt(revision);
     }
 
-    /// At the end of all.
+    /// Returns the final state.
     State last() {
         return last;
     }

@@ -42,25 +42,24 @@ public final class ReplicaConsistency {
     private static final SortedMap<ByteString, ByteString> NO_ROWS =
             Collections.unmodifiableSortedMap(new TreeMap<>(ByteString.unsignedLexicographicalComparator()));
 
-    /// What a member's database holds.
+    /// The comparable contents of a member's backend.
     ///
-    /// @param index   of the last entry that the data contains
-    /// @param buckets what must be the same, each key with its value, or the size and the checksum of a long
-    ///     one
+    /// @param index the consistent index
+    /// @param buckets the keys and values that must match; a long value is replaced by its size and checksum
     public record Digest(String member, long index, Map<Bucket, SortedMap<ByteString, ByteString>> buckets) {}
 
     private static final int LONG_VALUE = 64;
 
     private ReplicaConsistency() {}
 
-    /// What a member's backend has committed to its file.
+    /// Returns the digest of a backend's committed state.
     public static Digest of(String member, Backend backend) throws IOException {
         try (var snapshot = backend.snapshot()) {
             return of(member, snapshot);
         }
     }
 
-    /// What is in a database file that nobody has open.
+    /// Returns the digest of a database file that is not in use.
     public static Digest of(String member, Disk disk, Path file) throws IOException {
         try (var snapshot = Snapshot.of(disk, file)) {
             return of(member, snapshot);
@@ -125,7 +124,7 @@ public final class ReplicaConsistency {
             }
             return ByteString.copyFromUtf8(member.toString());
         } catch (JsonParseException | IllegalStateException damaged) {
-            return ByteString.copyFrom(json); // which no other member has
+            return ByteString.copyFrom(json); // corrupt JSON is compared as raw bytes
         }
     }
 
@@ -143,11 +142,11 @@ public final class ReplicaConsistency {
         return ByteString.copyFromUtf8(value.length + " bytes, CRC " + Long.toHexString(crc.getValue()));
     }
 
-    // ---- comparing ----
+    // Comparison
 
-    /// Compares all those with equal indexes.
+    /// Compares all digests that have the same index.
     ///
-    /// @return the first difference, in a sentence that names the bucket and the key
+    /// @return a description of the first difference, with its bucket and key
     public static Optional<String> difference(List<Digest> digests) {
         var firsts = new HashMap<Long, Digest>();
         for (var digest : digests) {

@@ -24,7 +24,7 @@ final class RequestValidity {
 
     private RequestValidity() {}
 
-    /// Why a request is refused; null when nothing is wrong with it.
+    /// Returns why a request is invalid, or null if it is valid.
     static @Nullable Refusal refusal(Message request) {
         return switch (request) {
             case RangeRequest range -> range(range);
@@ -84,16 +84,16 @@ final class RequestValidity {
         return null;
     }
 
-    // ---- no key twice ----
+    // Duplicate keys
 
-    /// What the operations of a branch write.
+    /// The keys that a transaction branch puts and the ranges that it deletes.
     private record Written(Set<ByteString> puts, List<KeyRange> deletions) {}
 
     private static boolean isDistinct(TxnRequest txn) {
         return written(txn.getSuccessList()) != null && written(txn.getFailureList()) != null;
     }
 
-    /// Null when some key is put twice, or put and deleted.
+    /// Returns the writes of a branch, or null if a key is put twice or both put and deleted.
     private static @Nullable Written written(List<RequestOp> ops) {
         var all = new Written(new HashSet<>(), new ArrayList<>());
         for (var op : ops) {
@@ -118,7 +118,7 @@ final class RequestValidity {
         return all;
     }
 
-    /// Of the two branches of a nested transaction only one is taken, so they may write the same.
+    /// Adds the writes of a nested transaction. Only one of its branches runs, so the two may write the same keys.
     private static boolean addNested(Written all, TxnRequest nested) {
         var then = written(nested.getSuccessList());
         var otherwise = written(nested.getFailureList());
@@ -136,7 +136,8 @@ final class RequestValidity {
         return true;
     }
 
-    /// In this rule etcd takes the zero byte, which else means "no end", for an end like others.
+    /// Returns the deleted range as etcd's duplicate check sees it: a zero byte is a literal range end and does not
+    /// mean "unbounded".
     private static KeyRange literally(DeleteRangeRequest delete) {
         return delete.getRangeEnd().isEmpty()
                 ? KeyRange.of(delete.getKey(), delete.getRangeEnd())

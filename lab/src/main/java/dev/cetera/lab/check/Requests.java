@@ -14,16 +14,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What requests and responses say about themselves.
+/// Helpers that inspect requests and responses.
 final class Requests {
     private Requests() {}
 
-    /// Whether it is about users, roles, or access control as such.
+    /// Returns whether the request belongs to the Auth service.
     static boolean isAboutAccounts(Message request) {
         return request.getDescriptorForType().getName().startsWith("Auth");
     }
 
-    /// Every put that a request may come to, of all branches.
+    /// Returns every put in a request, from all transaction branches.
     static List<PutRequest> puts(Message request) {
         var puts = new ArrayList<PutRequest>();
         if (request instanceof PutRequest put) {
@@ -44,12 +44,12 @@ final class Requests {
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream());
     }
 
-    /// A transaction that never goes through the log: ranges and nothing else.
+    /// Returns whether a transaction has only ranges and therefore bypasses the raft log.
     static boolean isReadOnly(TxnRequest txn) {
         return ops(txn).allMatch(RequestOp::hasRequestRange);
     }
 
-    /// Whether the member that is asked may answer from what it has, old as it may be.
+    /// Returns whether a member may serve the request from its local, possibly stale state.
     static boolean isSerializable(Message request) {
         return switch (request) {
             case RangeRequest range -> range.getSerializable();
@@ -61,7 +61,7 @@ final class Requests {
         };
     }
 
-    /// Whether a response says that something changed.
+    /// Returns whether a response reports a write.
     static boolean changed(Message response) {
         return switch (response) {
             case PutResponse _ -> true;
@@ -80,7 +80,7 @@ final class Requests {
         };
     }
 
-    /// The header of any response; that of nobody when it has none.
+    /// Returns the response's header, or the default header if it has none.
     static ResponseHeader header(Message response) {
         var field = response.getDescriptorForType().findFieldByName("header");
         return field != null && response.getField(field) instanceof ResponseHeader header
@@ -88,7 +88,7 @@ final class Requests {
                 : ResponseHeader.getDefaultInstance();
     }
 
-    /// The response with nothing in its header but the revision, as the model gives it.
+    /// Returns the response with only the revision in its header, for comparison with the model.
     static Message bare(Message response) {
         var field = response.getDescriptorForType().findFieldByName("header");
         if (field == null) {

@@ -20,18 +20,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What etcd says of revisions and of the numbers in key-values and headers, as far as single answers tell it:
+/// Checks the rules for revisions, versions and headers that can be verified from responses alone:
 ///
-/// - The store's revision begins with 1, and a header never shows less where the API has one.
-/// - Each write has a revision of its own, the one that its header shows.
-/// - In a key-value, `1 <= version`, `create_revision <= mod_revision`, the version is 1 exactly when the two
-///   are equal, and there are no more versions than revisions; nothing is newer than the header that it comes
-///   with.
-/// - Whoever asks for a key at a revision is shown the same as anybody else: a key and a mod revision belong
-///   to one value.
-/// - All members of the cluster name one cluster id, and each name of a member goes with one member id.
-/// - On one stream, and so in one life of a member, revision and raft term never go back; neither do they for
-///   other answers of the member in that time.
+/// - The store's revision starts at 1, and a header that must carry a revision never shows less.
+/// - Each write has its own revision, which its header reports.
+/// - In a key-value, `1 <= version` and `create_revision <= mod_revision`. The version is 1 exactly if the two
+///   revisions are equal, and grows by at most one per revision. No key-value is newer than its response's header.
+/// - A key and a mod revision identify one value, in all responses.
+/// - All members report the same cluster ID, and each member name has one member ID.
+/// - While a stream stays open, the member has not restarted, so revision and raft term never decrease on that stream
+///   or in the member's other responses.
 public final class RevisionAlgebra {
     private static final String NAME = "RevisionAlgebra";
 
@@ -51,9 +49,9 @@ public final class RevisionAlgebra {
         this.history = history;
     }
 
-    /// Holds all answers of a history against each other.
+    /// Checks all responses of a history for consistency.
     ///
-    /// @throws Violation when an answer contradicts itself or another one
+    /// @throws Violation if a response contradicts itself or another response
     public static void check(History history) {
         new RevisionAlgebra(history).check();
     }
@@ -79,7 +77,7 @@ public final class RevisionAlgebra {
         }
     }
 
-    // ---- single answers ----
+    // Individual responses
 
     private void checkAnswer(Operation operation, Message response) {
         var where = Transcript.line(operation);
@@ -151,7 +149,7 @@ public final class RevisionAlgebra {
     private void checkKeyValue(KeyValue kv, long revision, String where) {
         checkNumbers(kv, revision, where);
         var same = versions.putIfAbsent(new Version(kv.getKey(), kv.getModRevision()), kv);
-        // Who asks for keys only is shown no value.
+        // A keys-only range omits the value.
         if (same != null && !same.equals(kv)) {
             boolean valueIsHidden = same.getValue().isEmpty() || kv.getValue().isEmpty();
             require(
@@ -177,7 +175,7 @@ public final class RevisionAlgebra {
         return kv.toBuilder().clearValue().build();
     }
 
-    // ---- watches ----
+    // Watches
 
     private void checkLeg(Watch.WatchStream watchStream) {
         var where = Transcript.line(watchStream);
@@ -205,10 +203,10 @@ public final class RevisionAlgebra {
         }
     }
 
-    // ---- one life of a member ----
+    // Monotonicity between restarts
 
-    /// Who is asked after somebody was answered sees no less. A member that starts again may have forgotten
-    /// what it had not written, so that holds only while it lives.
+    /// Checks that a call sees at least the revision and term of every call that ended before it began. This holds
+    /// only between restarts, because a member may lose state that it had not persisted.
     private void checkOrder(String member, List<HeaderObservation> shown, UptimeIntervals uptimeIntervals) {
         var byAnswer = new ArrayList<>(shown);
         byAnswer.sort((a, b) -> Long.compare(a.latest(), b.latest()));

@@ -35,7 +35,7 @@ final class RevisionObservations {
     /// Records that a key did not change after one revision, up to and including another.
     private record UnchangedInterval(long after, long until) {}
 
-    /// A watch was told all events of its range, from one revision up to and with another one.
+    /// Records that a watch received all events of its range between two revisions, inclusive.
     private record Covered(KeyRange range, Set<FilterType> filters, long from, long until) {
         boolean covers(long revision, Event event) {
             return from <= revision
@@ -49,26 +49,26 @@ final class RevisionObservations {
     private final Map<Long, Map<ByteString, KeyValue>> puts = new HashMap<>();
     private final Map<Long, Set<ByteString>> deletions = new HashMap<>();
 
-    /// Keys of one revision in the order in which a watch was told of them.
+    /// For each revision, the key orders in which watches received its events.
     private final Map<Long, Set<List<ByteString>>> orders = new HashMap<>();
 
     private final Map<ByteString, List<UnchangedInterval>> quiet = new HashMap<>();
     private final List<Covered> covered = new ArrayList<>();
 
-    /// To each revision that was shown, when somebody first knew of it; [#index] makes that of it or a later
-    /// one.
+    /// For each observed revision, the time it was first observed. [#index] lowers it to the first observation of
+    /// that or any later revision.
     private final TreeMap<Long, Long> knownBy = new TreeMap<>();
 
-    /// To each revision, when the last operation was called that must have seen it as the newest.
+    /// For each revision, the invocation time of the last operation that saw it as the current revision.
     private final Map<Long, Long> lastRead = new HashMap<>();
 
     private RevisionObservations() {}
 
-    /// Whom to believe.
+    /// The observations that the search relies on.
     enum Trust {
-        /// Answers, and that watches were told of everything, in its order.
+        /// Responses and watch events, assuming that watches are complete and ordered.
         ALL,
-        /// Answers, and what watches were told, but not that there was nothing else.
+        /// Responses and watch events, without assuming that watches are complete or ordered.
         TOLD,
         ANSWERS
     }
@@ -89,26 +89,26 @@ final class RevisionObservations {
         return revisionObservations;
     }
 
-    // ---- what they tell ----
+    // Queries
 
-    /// The newest revision that anybody was shown.
+    /// Returns the newest revision that any client observed.
     long newest() {
         return Math.max(1, knownBy.lastKey());
     }
 
-    /// When somebody first knew that a revision was there; never for one that nobody knew.
+    /// Returns the time by which a client knew that the revision existed, or [Operation#NEVER] if none did.
     long knownBy(long revision) {
         var shown = knownBy.ceilingEntry(revision);
         return shown == null ? Operation.NEVER : shown.getValue();
     }
 
-    /// When the last operation was called that must have seen a revision as the newest one: the next one came
-    /// after that. Long.MIN_VALUE when there was none.
+    /// Returns the invocation time of the last operation that saw this revision as current, or `Long.MIN_VALUE` if
+    /// there is none. The next revision was created after that time.
     long lastReadOf(long revision) {
         return lastRead.getOrDefault(revision, Long.MIN_VALUE);
     }
 
-    /// Whether these can be the events of a revision.
+    /// Returns whether these events are consistent with the observations of the revision.
     boolean allow(long revision, List<Event> events) {
         var wantedPuts = puts.getOrDefault(revision, Map.of());
         var wantedDeletions = deletions.getOrDefault(revision, Set.of());
@@ -159,12 +159,12 @@ final class RevisionObservations {
         return covered.stream().anyMatch(one -> one.covers(revision, event));
     }
 
-    /// All key-values that were seen.
+    /// Returns all observed key-values by mod revision.
     Map<Long, Map<ByteString, KeyValue>> puts() {
         return puts;
     }
 
-    // ---- gathering ----
+    // Recording
 
     private void add(Operation operation) {
         if (operation.outcome() instanceof Outcome.Answered(var response)) {
@@ -182,7 +182,9 @@ final class RevisionObservations {
         knownBy.merge(revision, at, Math::min);
     }
 
-    /// @param shown the revision that the answer is of
+    /// Records the key-values in a response.
+    ///
+    /// @param shown the revision that the response reflects
     private void add(Message request, Message response, long shown) {
         switch (response) {
             case RangeResponse ranged
@@ -218,8 +220,8 @@ final class RevisionObservations {
         if (op.hasRequestTxn()) {
             add(op.getRequestTxn(), response.getResponseTxn(), shown);
         } else if (op.hasRequestRange()) {
-            // It may come before some of the transaction's own changes and after others, and then its header has
-            // their revision: only up to the one before is it sure that nothing else changed.
+            // The range may run between the transaction's own writes, and its header then has their revision. The keys
+            // are known to be unchanged only up to the previous revision.
             var ranged = response.getResponseRange();
             add(op.getRequestRange(), ranged, ranged.getHeader().getRevision() - 1);
         } else if (op.hasRequestPut()) {
@@ -229,7 +231,7 @@ final class RevisionObservations {
         }
     }
 
-    /// A key-value was there at a revision.
+    /// Records that a key-value was current at a revision.
     private void show(KeyValue kv, long at, boolean withoutValue) {
         quiet.computeIfAbsent(kv.getKey(), _ -> new ArrayList<>()).add(new UnchangedInterval(kv.getModRevision(), at));
         if (!withoutValue) {

@@ -35,7 +35,7 @@ final class SerializableReads {
         byRevision.computeIfAbsent(revision, _ -> new ArrayList<>()).add(operation);
     }
 
-    /// The first answer that shows the newest revision of a state in another way; null when all are right.
+    /// Describes the first response that contradicts the state's current revision, or returns null if all match.
     @Nullable
     String complaint(State state) {
         for (var operation : byRevision.getOrDefault(state.revision(), List.of())) {
@@ -55,7 +55,7 @@ final class SerializableReads {
             var expected = state.hash(state.revision(), hash.getCompactRevision());
             return expected == null || expected == hash.getHash() ? null : Integer.toUnsignedString(expected);
         }
-        // Whether the member had compacted by then nobody knows; it has answered, so it had not.
+        // Ignore compactions: the read succeeded, so the member had not yet compacted that revision.
         var step = state.asOf(state.revision()).apply(operation.request());
         return step.outcome() instanceof Done(var expected) && expected.equals(Requests.bare(response))
                 ? null

@@ -12,20 +12,17 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The KV API's guarantees: atomicity, durability and strict serializability. There is one order of all
-/// operations, in which each takes effect at one moment between its call and its answer, and in which every
-/// answer is right; transactions, compactions and the ends of leases are among them.
+/// Checks the KV API's guarantees: atomicity, durability and strict serializability. There must be one order of all
+/// operations, including transactions, compactions and lease expiries, in which each takes effect between its call and
+/// its response and every response is correct.
 ///
-/// - A put, a deletion or a transaction whose answer is unknown takes effect at any time after its call, or
-///   never.
-/// - What was refused did nothing, and the reason was true at some moment.
-/// - What any member showed to anybody is there for every operation that begins later: also what a watch or a
-///   serializable read showed.
-/// - A serializable read may show the past: the state of the revision in its header, and no state that never
-///   was.
-/// - HashKV is that of the revision and of the compaction that it names.
+/// - A put, delete or transaction with unknown outcome takes effect at any time after its call, or never.
+/// - A rejected request has no effect, and the reason for the rejection was true at some point.
+/// - Anything that a client observed, even through a watch or a serializable read, is visible to every later operation.
+/// - A serializable read may be stale, but must match the state at the revision in its header.
+/// - HashKV matches the revision and compact revision that it reports.
 ///
-/// The history must begin with an empty store, and hold every request that changes something.
+/// The history must start from an empty store and contain every mutating request.
 public final class StrictSerializability {
     private static final String NAME = "StrictSerializability";
     static final int MAX_STEPS = 400_000;
@@ -46,15 +43,17 @@ public final class StrictSerializability {
         this.excluded = excluded;
     }
 
-    /// Finds the order.
+    /// Searches for a valid order.
     ///
-    /// @return what happened, or an undecided story where that took too many steps
-    /// @throws Violation when there is none
+    /// @return the linearization, which is undecided if the search reached its step limit
+    /// @throws Violation if no valid order exists
     public static Linearization check(History history) {
         return check(history, Set.of(), MAX_STEPS);
     }
 
-    /// @param excluded what did not happen
+    /// Searches for a valid order within a step limit.
+    ///
+    /// @param excluded the lease expiries to rule out
     static Linearization check(History history, Set<LeaseEnd> excluded, int maxSteps) {
         return new StrictSerializability(history, excluded).check(maxSteps);
     }
@@ -64,8 +63,8 @@ public final class StrictSerializability {
         var told = RevisionObservations.of(history, RevisionObservations.Trust.TOLD);
         checkCount(told.newest());
         var impossible = new ArrayList<String>();
-        // Perhaps a watch was told what is wrong, or not told what it should have been. Then there is an order
-        // for whom believes less, and the watch is at fault.
+        // A watch may have received wrong events or missed some. In that case a lower trust level finds an order, and
+        // the watch checkers report the violation.
         for (var trust : RevisionObservations.Trust.values()) {
             var linearization = search(RevisionObservations.of(history, trust), told, maxSteps, impossible);
             if (linearization != null) {
@@ -79,10 +78,10 @@ public final class StrictSerializability {
         return new Violation(NAME, complaint, history);
     }
 
-    /// Looks at keys alone, then at everything.
+    /// Searches with key operations only, then with all operations.
     ///
-    /// @param impossible gets the reason why there is no order
-    /// @return null when there is none
+    /// @param impossible collects the reason if no order exists
+    /// @return the linearization, or null if no order exists
     private @Nullable Linearization search(
             RevisionObservations revisionObservations,
             RevisionObservations hints,
@@ -137,9 +136,9 @@ public final class StrictSerializability {
         return Linearization.of(chapters, last);
     }
 
-    // ---- what needs no search ----
+    // Checks that need no search
 
-    /// A member refuses what the request itself makes impossible, and only that.
+    /// Checks that a request fails validation if and only if it is invalid.
     private void checkRefusal(Operation operation) {
         var wanted = RequestValidity.refusal(operation.request());
         if (operation.outcome() instanceof Outcome.Answered && wanted != null) {
@@ -157,7 +156,7 @@ public final class StrictSerializability {
         }
     }
 
-    /// No revision without somebody who can have made it.
+    /// Checks that there are enough requests to account for all observed revisions.
     private void checkCount(long newest) {
         long makers = history.operations().stream()
                 .filter(operation -> !(operation.request() instanceof RangeRequest))
@@ -168,7 +167,7 @@ public final class StrictSerializability {
         }
     }
 
-    // ---- what is refused by the past ----
+    // Rejected serializable reads
 
     private void checkRefused(Operation operation, RangeRequest range, String text) {
         boolean possible = true;

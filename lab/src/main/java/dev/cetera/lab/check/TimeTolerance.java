@@ -13,7 +13,7 @@ import java.util.List;
 /// @param currentSince the time from which every member has all writes acknowledged a second earlier; [Operation#NEVER]
 ///     if that cannot be guaranteed for all members
 public record TimeTolerance(double clockRate, long overdueNanos, List<ElectionWindow> upheavals, long currentSince) {
-    /// After the last upheaval.
+    /// The time that members need to catch up after the last election window.
     private static final long UNTIL_CURRENT = 2_000_000_000;
 
     /// The interval in which a leader may have been replaced. Both ends are equal if the exact time is known.
@@ -25,12 +25,12 @@ public record TimeTolerance(double clockRate, long overdueNanos, List<ElectionWi
                 .toList();
     }
 
-    /// Members may lag at any time.
+    /// Creates a tolerance under which members may lag at any time.
     public TimeTolerance(double clockRate, long overdueNanos, List<ElectionWindow> upheavals) {
         this(clockRate, overdueNanos, upheavals, Operation.NEVER);
     }
 
-    /// Leaders may have changed and members lagged at any time before `nanos`, and not after it.
+    /// Returns a tolerance that allows leader changes and lagging members only before `nanos`.
     public static TimeTolerance calmSince(long nanos, double clockRate, long overdueNanos) {
         var electionWindow = new ElectionWindow(Long.MIN_VALUE, nanos);
         return new TimeTolerance(clockRate, overdueNanos, List.of(electionWindow), nanos + UNTIL_CURRENT);

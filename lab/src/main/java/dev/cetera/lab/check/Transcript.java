@@ -30,8 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// A history for people to read: a line for each operation and each response to a watch, about as one would
-/// type it for etcdctl.
+/// Formats a history as text in etcdctl-like syntax, with one line per operation and per watch response.
 public final class Transcript {
     private static final int MAX_VALUE = 24;
 
@@ -60,7 +59,7 @@ public final class Transcript {
         return text.append(history.settled() ? "settled\n" : "").toString();
     }
 
-    // ---- operations ----
+    // Operations
 
     static String line(Operation operation) {
         return "#%d %s-%s client %d%s at %s: %s -> %s"
@@ -91,7 +90,7 @@ public final class Transcript {
         };
     }
 
-    /// As the model has it.
+    /// Formats an outcome of the reference model.
     static String outcome(dev.cetera.mvcc.Outcome<? extends Message> outcome) {
         return switch (outcome) {
             case dev.cetera.mvcc.Outcome.Done(var response) -> response(response);
@@ -216,7 +215,7 @@ public final class Transcript {
                 + (kv.getLease() == 0 ? "" : " lease " + Long.toHexString(kv.getLease())) + ")";
     }
 
-    /// Long values by their beginning and their length.
+    /// Formats bytes, abbreviating a long value to its prefix and length.
     static String text(ByteString bytes) {
         var text = TextFormat.escapeBytes(bytes.substring(0, Math.min(bytes.size(), MAX_VALUE)));
         return bytes.size() <= MAX_VALUE ? text : text + "...(" + bytes.size() + ")";
@@ -226,7 +225,7 @@ public final class Transcript {
         return message.toString().replace("\n", " ").strip();
     }
 
-    // ---- watches ----
+    // Watches
 
     static String line(Watch.WatchStream watchStream) {
         return "%s at %s: %s"

@@ -14,8 +14,7 @@ final class UptimeIntervals {
     /// @param from the time of a stream's first response
     /// @param until the time of the last response on this stream or an overlapping one
     record Interval(long from, long until) {
-        /// Whether the member answered a call in this life. A call from before may have found it dead at
-        /// first.
+        /// Returns whether the call lies entirely within this interval. A call that began earlier may span a restart.
         boolean contains(long called, long ended) {
             return from <= called && ended <= until;
         }

@@ -2,25 +2,25 @@ package dev.cetera.lab.check;
 
 import dev.cetera.lab.history.History;
 
-/// A promise was broken.
+/// Thrown when a history violates a guarantee.
 public final class Violation extends AssertionError {
     private static final long serialVersionUID = 1;
 
-    /// A longer history is told in full by [#transcript] alone, and else from its end.
+    /// The number of trailing history lines in the message. [#transcript] returns all of them.
     private static final int MAX_LINES = 80;
 
     private final String guarantee;
     private final String complaint;
     private final transient History history;
 
-    /// What is wrong with the history that shows it, where that is told in other words.
+    /// The violation found in the shrunk history; empty if it is the same as the original.
     private final String complaintOfSmallest;
 
-    /// A complaint of one checker.
+    /// Creates a violation.
     ///
-    /// @param guarantee the checker's name: `StrictSerializability`, `WatchUnique`, ...
-    /// @param complaint what is wrong, in a sentence or a few
-    /// @param history   that shows it
+    /// @param guarantee the checker's name, such as `StrictSerializability` or `WatchUnique`
+    /// @param complaint a description of the violation
+    /// @param history the failing history
     public Violation(String guarantee, String complaint, History history) {
         this(guarantee, complaint, history, "");
     }
@@ -33,8 +33,8 @@ public final class Violation extends AssertionError {
         this.complaintOfSmallest = complaintOfSmallest;
     }
 
-    /// The same complaint, with a smaller history that breaks the same promise. What is wrong with that one
-    /// may be something else: both are told.
+    /// Returns this violation with a smaller history that violates the same guarantee. If that history fails
+    /// differently, the message includes both descriptions.
     Violation shownBy(Violation smaller) {
         var other = smaller.complaint.equals(complaint) ? "" : smaller.complaint;
         var shown = new Violation(guarantee, complaint, smaller.history, other);
@@ -42,28 +42,28 @@ public final class Violation extends AssertionError {
         return shown;
     }
 
-    /// The name of the checker that complains.
+    /// Returns the name of the checker that failed.
     public String guarantee() {
         return guarantee;
     }
 
-    /// What is wrong.
+    /// Returns the description of the violation.
     public String complaint() {
         return complaint;
     }
 
-    /// The smallest history found that shows it.
+    /// Returns the smallest failing history found.
     public History history() {
         return history;
     }
 
-    /// The history for people to read, a line for each operation and each response to a watch, as in
-    /// `#7 12.000ms-13.500ms client 2 at m1: put k v --prev-kv -> rev 5, OK`.
+    /// Returns the history as text, with one line per operation and per watch response, as in `#7 12.000ms-13.500ms
+    /// client 2 at m1: put k v --prev-kv -> rev 5, OK`.
     public String transcript() {
         return Transcript.of(history);
     }
 
-    /// The complaint, and the end of the history.
+    /// Returns the description, followed by the end of the history.
     @Override
     public String getMessage() {
         var lines = transcript().lines().toList();

@@ -1,7 +1,7 @@
 package dev.cetera.lab.check;
 
-/// Atomic: the events of one revision come in one response, all of them; or in fragments that say so, and of
-/// which the last one does not.
+/// Checks that all events of one revision arrive in one response, or in consecutive fragments of which all but the last
+/// have `fragment` set.
 final class WatchAtomic {
     private static final String NAME = "WatchAtomic";
 

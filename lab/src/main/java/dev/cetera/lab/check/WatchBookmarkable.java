@@ -2,14 +2,14 @@ package dev.cetera.lab.check;
 
 import dev.cetera.api.etcdserverpb.WatchResponse;
 
-/// Bookmarkable: everything up to the revision in a response's header has come with it, be it events or a note of
-/// progress, so that a client may go on from there. Only fragments that others follow promise nothing, nor does a
-/// response with as many revisions as etcd puts into one: more of the past may come under the same revision. And no
-/// note of progress sends a client back to before where the watch begins.
+/// Checks that a client can resume from the header revision of an event response or progress notification: all events
+/// up to that revision have been delivered. The exceptions are non-final fragments and responses that reach etcd's
+/// batch limit, after which more events may arrive under the same header revision. A progress notification also never
+/// points before the start of the watch.
 final class WatchBookmarkable {
     private static final String NAME = "WatchBookmarkable";
 
-    /// `watchBatchMaxRevs`.
+    /// The maximum number of revisions in one response (etcd's `watchBatchMaxRevs`).
     private static final int MOST_REVISIONS = 1000;
 
     private WatchBookmarkable() {}

@@ -4,8 +4,8 @@ import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 
-/// Whoever begins below the compacted revision, or has fallen behind it, is cancelled and told that revision;
-/// and nobody else is.
+/// Checks that a watch is canceled with the compact revision if and only if it starts below that revision or has fallen
+/// behind it.
 final class WatchCompaction {
     private static final String NAME = "WatchCompaction";
 
@@ -49,7 +49,8 @@ final class WatchCompaction {
         }
     }
 
-    /// A member that has answered a compaction no longer begins below it, as long as it lives.
+    /// Checks that a member that acknowledged a compaction accepts no watch below it, unless it may have restarted
+    /// since.
     private static void checkNotCompacted(ExpectedWatchStream expectedWatchStream) {
         var watchStream = expectedWatchStream.leg();
         long start = watchStream.request().getStartRevision();

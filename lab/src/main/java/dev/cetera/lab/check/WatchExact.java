@@ -3,8 +3,8 @@ package dev.cetera.lab.check;
 import dev.cetera.api.mvccpb.Event;
 import org.jspecify.annotations.Nullable;
 
-/// Exact: an event is what happened, not before it happened; and where it was asked for, `prev_kv` is the
-/// key-value just before it. That may be missing when it was compacted.
+/// Checks that each event matches the linearization and does not arrive before it happened. If requested, `prev_kv`
+/// must be the preceding key-value, but may be absent after a compaction.
 final class WatchExact {
     private static final String NAME = "WatchExact";
 

@@ -1,6 +1,6 @@
 package dev.cetera.lab.check;
 
-/// Filtered: only what was asked for comes, by range, kind and first revision.
+/// Checks that a watch receives only events that match its key range, filters and start revision.
 final class WatchFiltered {
     private static final String NAME = "WatchFiltered";
 

@@ -2,29 +2,29 @@ package dev.cetera.lab.check;
 
 import dev.cetera.lab.history.History;
 
-/// The watch API's guarantees, each stream of each watch held against the story:
+/// Checks each stream of each watch against the linearization:
 ///
 /// | guarantee | checker |
 /// |---|---|
-/// | created and cancelled once | [WatchLifecycle] |
+/// | created and canceled once | [WatchLifecycle] |
 /// | unique | [WatchUnique] |
 /// | ordered | [WatchOrdered] |
 /// | filtered | [WatchFiltered] |
-/// | what it tells is what happened, with `prev_kv` | [WatchExact] |
+/// | events and `prev_kv` are exact | [WatchExact] |
 /// | atomic | [WatchAtomic] |
-/// | compacted beginnings are cancelled | [WatchCompaction] |
+/// | a compacted start revision cancels the watch | [WatchCompaction] |
 /// | bookmarkable | [WatchBookmarkable] |
-/// | reliable, resumable | [WatchReliable], by the names `WatchReliable` and `WatchResumable` |
+/// | reliable, resumable | [WatchReliable], reported as `WatchReliable` or `WatchResumable` |
 ///
-/// One stream after the other, each from behind the last revision that the client knew, is one watch; so what
-/// holds for each from where it began holds for the watch.
+/// Each stream resumes after the last revision that the client knew, so a guarantee that holds for every stream holds
+/// for the whole watch.
 public final class WatchGuarantees {
     private WatchGuarantees() {}
 
-    /// Holds every watch of a history against what happened.
+    /// Checks every watch of a history.
     ///
-    /// @param linearization of the same history, decided
-    /// @throws Violation by the name of the guarantee that is broken
+    /// @param linearization a decided linearization of the same history
+    /// @throws Violation named after the violated guarantee
     public static void check(History history, Linearization linearization) {
         for (var watch : history.watches()) {
             for (int number = 0; number < watch.legs().size(); number++) {

@@ -1,6 +1,6 @@
 package dev.cetera.lab.check;
 
-/// Ordered: events come in the order of their revisions, and within one in the order of their sub-revisions.
+/// Checks that events arrive in revision order and, within a revision, in sub-revision order.
 final class WatchOrdered {
     private static final String NAME = "WatchOrdered";
 
@@ -29,7 +29,7 @@ final class WatchOrdered {
         return earlier >= 0 && later >= 0 && earlier > later;
     }
 
-    /// Its sub-revision, -1 for one that never happened.
+    /// Returns the event's position within its revision, or -1 if it never happened.
     private static int place(ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
         var events = expectedWatchStream.wanted(arrival.revision());
         for (int i = 0; i < events.size(); i++) {

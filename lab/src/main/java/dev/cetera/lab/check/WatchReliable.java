@@ -1,11 +1,11 @@
 package dev.cetera.lab.check;
 
-/// Reliable: between two events that come nothing is left out, nor before the first one; and in the end
-/// everything has come. Resumable is the same for a stream that begins in the past.
+/// Checks that a stream skips no event and has received all of them by the end of the history. For events that precede
+/// the stream's creation, etcd calls this guarantee "resumable".
 final class WatchReliable {
     private static final String NAME = "WatchReliable";
 
-    /// The name of the guarantee for what had happened when the stream began.
+    /// The guarantee reported for a missing event that precedes the stream's creation.
     private static final String RESUMABLE = "WatchResumable";
 
     private WatchReliable() {}

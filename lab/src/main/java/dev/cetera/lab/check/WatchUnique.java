@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.Event;
 import java.util.HashSet;
 
-/// Unique: no event comes twice; on a new stream neither what the client said to know already.
+/// Checks that no event arrives twice, and that a resumed stream repeats no event from before its start revision.
 final class WatchUnique {
     private static final String NAME = "WatchUnique";
 

@@ -2,12 +2,12 @@ package dev.cetera.lab.history;
 
 import java.util.List;
 
-/// All that clients did and were told.
+/// The requests and responses of all clients.
 ///
-/// @param operations in the order of their calls
-/// @param settled    whether, at the end, all troubles were over and everything that was to come had come:
-///                   then a watch that still runs has been told of everything
-/// @param members    how many members there were at most
+/// @param operations the unary calls, in invocation order
+/// @param settled whether the faults had ended and all responses had arrived by the end, so that every open watch has
+///     received all its events
+/// @param members the maximum number of members
 public record History(List<Operation> operations, List<Watch> watches, boolean settled, int members) {
     public History {
         operations = List.copyOf(operations);

@@ -2,33 +2,33 @@ package dev.cetera.lab.history;
 
 import com.google.protobuf.Message;
 
-/// One unary call of a client. Times are nanoseconds of one clock that all of a history's operations share.
+/// One unary call of a client. Times are in nanoseconds, on a clock shared by the whole history.
 ///
-/// @param number  counts the operations of a history, in the order of their calls
-/// @param client  of those with the same number one begins after the other has ended (or was given up)
-/// @param user    whose token the member was shown; empty for none
-/// @param member  that was asked
-/// @param request the request as it was sent: a `PutRequest`, a `LeaseKeepAliveRequest`, ...
-/// @param ended   when the outcome was known to the client; [#NEVER] where it is unknown: it may take effect
-///                at any time after the call
+/// @param number the operation's position in the history, in invocation order
+/// @param client the client's ID; a client starts an operation only after its previous one ended or was abandoned
+/// @param user the user whose token was sent; empty for none
+/// @param member the member that was called
+/// @param request the request as sent, such as a `PutRequest` or `LeaseKeepAliveRequest`
+/// @param ended the time the client learned the outcome; [#NEVER] if the outcome is unknown, in which case the
+///     operation may take effect at any time after the call
 public record Operation(
         int number, int client, String user, String member, Message request, long called, long ended, Outcome outcome) {
     public static final long NEVER = Long.MAX_VALUE;
 
-    /// The user who may do everything, and whom those show who have nothing to do with users.
+    /// The superuser, and the default for clients that do not exercise auth.
     public static final String ROOT = "root";
 
-    /// On root's account.
+    /// Creates an operation performed as root.
     public Operation(int number, int client, String member, Message request, long called, long ended, Outcome outcome) {
         this(number, client, ROOT, member, request, called, ended, outcome);
     }
 
-    /// The same with another outcome.
+    /// Returns a copy with a different end time and outcome.
     public Operation with(long otherEnded, Outcome other) {
         return new Operation(number, client, user, member, request, called, otherEnded, other);
     }
 
-    /// The same under another number.
+    /// Returns a copy with a different number.
     public Operation numbered(int other) {
         return new Operation(other, client, user, member, request, called, ended, outcome);
     }

@@ -3,14 +3,14 @@ package dev.cetera.lab.history;
 import com.google.protobuf.Message;
 import io.grpc.Status;
 
-/// What came of a call.
+/// The outcome of a call.
 public sealed interface Outcome {
     /// The member's response.
     record Answered(Message response) implements Outcome {}
 
-    /// The member says that nothing was done and nothing will be.
+    /// An error that guarantees that the request had no effect and never will.
     record Refused(Status.Code code, String text) implements Outcome {}
 
-    /// No answer, or one that leaves open whether it was done or will be.
+    /// No response, or an error that leaves open whether the request takes effect.
     record Unknown(String why) implements Outcome {}
 }

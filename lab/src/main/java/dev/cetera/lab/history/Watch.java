@@ -4,10 +4,10 @@ import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import java.util.List;
 
-/// One watcher of a client: first from where it asked, and after each broken stream from behind the last
-/// revision that it knows of.
+/// One client watcher. Its first stream starts at the requested revision; after a stream breaks, the next resumes after
+/// the last known revision.
 ///
-/// @param number counts the watches of a history
+/// @param number the watch's position in the history
 public record Watch(int number, List<WatchStream> legs) {
     public Watch {
         legs = List.copyOf(legs);
@@ -29,13 +29,13 @@ public record Watch(int number, List<WatchStream> legs) {
     /// A response and its arrival time.
     public record TimedResponse(long at, WatchResponse response) {}
 
-    /// Why a leg has no more responses.
+    /// The reason a stream ended.
     public enum End {
-        /// The history ends; all that was to come had come by then, when it says so ([History#settled]).
+        /// The stream was still open at the end of the history. It is complete if [History#settled] is true.
         HISTORY,
-        /// The client cancelled it.
+        /// The client canceled the watch.
         CANCELED_BY_CLIENT,
-        /// The member cancelled it.
+        /// The member canceled the watch.
         CANCELED_BY_MEMBER,
         /// The stream broke.
         BROKEN

@@ -33,13 +33,13 @@ public record AuthModel(
         long revision,
         SortedMap<String, SortedSet<String>> users,
         SortedMap<String, List<Permission>> roles) {
-    /// As a cluster begins.
+    /// The initial state: auth disabled, with no users or roles.
     public static final AuthModel NOBODY = new AuthModel(false, 1, new TreeMap<>(), new TreeMap<>());
 
-    /// The name of the user, and of the role, that may do everything.
+    /// The name of the superuser and of its role.
     public static final String ROOT = "root";
 
-    /// What a right is for.
+    /// The kind of access that a permission grants.
     public enum Use {
         READ,
         WRITE
@@ -50,10 +50,10 @@ public record AuthModel(
         roles = Collections.unmodifiableSortedMap(roles);
     }
 
-    // ---- what is allowed ----
+    // Authorization
 
-    /// Whether all keys of a range are in the ranges that were granted, taken together. An inverted range
-    /// counts as its first key; the empty key is in none.
+    /// Returns whether the union of the granted ranges contains the wanted range. An inverted range counts as its
+    /// first key, and no range contains the empty key.
     public static boolean covers(Collection<KeyRange> granted, KeyRange wanted) {
         var order = ByteString.unsignedLexicographicalComparator();
         var at = wanted.from();
@@ -77,9 +77,9 @@ public record AuthModel(
                 .orElse(null);
     }
 
-    /// Whether an entry may be applied.
+    /// Returns whether a log entry passes authorization.
     ///
-    /// @param keysOfLease what is attached to a lease
+    /// @param keysOfLease returns the keys attached to a lease
     public boolean allows(
             InternalRaftRequest request,
             LongFunction<? extends Collection<ByteString>> keysOfLease,
@@ -114,7 +114,7 @@ public record AuthModel(
         return !isAboutAccounts(request) || request.hasAuthenticate() || isRoot(who);
     }
 
-    /// Whether a user may watch a range, written as in a request, by the rights of this moment.
+    /// Returns whether a user may watch a range under the current permissions. The range is encoded as in a request.
     public boolean mayWatch(String user, ByteString key, ByteString rangeEnd) {
         var who = RequestHeader.newBuilder()
                 .setUsername(user)
@@ -123,7 +123,8 @@ public record AuthModel(
         return !enabled || may(who, Use.READ, KeyRange.of(key, rangeEnd));
     }
 
-    /// Neither what its puts overwrite nor what it reads in its branches is looked at, nor transactions in it.
+    /// Checks a transaction's compares, put keys and deletes. Put options, ranges and nested transactions are not
+    /// checked here.
     private boolean mayTxn(RequestHeader who, TxnRequest txn) {
         var ops = new ArrayList<RequestOp>(txn.getSuccessList());
         ops.addAll(txn.getFailureList());
@@ -136,7 +137,7 @@ public record AuthModel(
                 });
     }
 
-    /// Everything is checked, except the ranges of the outermost transaction before 3.7.
+    /// Checks a transaction's ranges and, if the release does so, its put options and nested transactions.
     private boolean mayInDepth(
             RequestHeader who,
             TxnRequest txn,
@@ -195,7 +196,7 @@ public record AuthModel(
         return roleNames.contains(ROOT) || covers(granted, range);
     }
 
-    /// Whether a permission is of any use for that.
+    /// Returns whether a permission grants the given kind of access.
     public static boolean isFor(Permission permission, Use use) {
         return switch (permission.getPermType()) {
             case READWRITE -> true;
@@ -213,15 +214,15 @@ public record AuthModel(
         return users.getOrDefault(user, Collections.emptySortedSet());
     }
 
-    // ---- what changes ----
+    // State changes
 
-    /// Whether a request is about users, roles, or access control as such.
+    /// Returns whether a request belongs to the Auth service.
     public static boolean isAboutAccounts(InternalRaftRequest request) {
         return request.getAllFields().keySet().stream()
                 .anyMatch(field -> field.getName().startsWith("auth"));
     }
 
-    /// What follows from a request that is allowed; the same when it changes nothing, for any reason.
+    /// Returns the state after an authorized request, or this state if the request fails or changes nothing.
     public AuthModel after(InternalRaftRequest request, @Nullable Version cluster) {
         if (request.hasAuthRoleGrantPermission()
                 && Feature.CHECKS_PERMISSION_RANGE.in(Releases.applying(cluster))
@@ -317,7 +318,8 @@ public record AuthModel(
         return false;
     }
 
-    /// A grant replaces the first one of its key if that has the same range; otherwise it comes in addition.
+    /// Returns the permissions after a grant. It replaces the first permission with the same key if the range also
+    /// matches, and is added otherwise.
     private static List<Permission> granted(List<Permission> before, Permission grant, @Nullable Version cluster) {
         var order = ByteString.unsignedLexicographicalComparator();
         var after = new ArrayList<>(before);
@@ -336,8 +338,8 @@ public record AuthModel(
         return List.copyOf(after);
     }
 
-    /// As the Go of etcd 3.3 does with up to twelve: first those that stand six places apart, then neighbours.
-    /// Later Go compares only neighbours.
+    /// Sorts like the Go version of etcd 3.3, which for up to 12 elements runs a Shell pass with gap 6 before the
+    /// insertion sort. Later Go versions run only the insertion sort.
     private static void sort(List<Permission> permissions, boolean stable) {
         var order = ByteString.unsignedLexicographicalComparator();
         for (int gap : !stable && permissions.size() <= 12 ? List.of(6, 1) : List.of(1)) {

@@ -3,13 +3,14 @@ package dev.cetera.lab.model;
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that a request names. Immutable.
+/// The half-open key range of a request. Immutable.
 ///
-/// @param end null for no end; the key alone has the first key behind it as its end
+/// @param end the exclusive end, or null if unbounded; for a single key, its immediate successor
 public record KeyRange(ByteString from, @Nullable ByteString end) {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-    /// As etcd reads `key` and `range_end`: no end is the one key, a zero byte is all from the key on.
+    /// Decodes `key` and `range_end` as etcd does: an empty end selects one key, and a zero byte selects all keys
+    /// from `key` on.
     public static KeyRange of(ByteString key, ByteString rangeEnd) {
         if (rangeEnd.isEmpty()) {
             return new KeyRange(key, key.concat(ZERO));

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// etcd's HashKV, from its definition: every change in order, as it stands in the file. Of what is at or below
-/// the compacted revision only the newest change of each key counts, and only if the key is alive.
+/// Computes etcd's HashKV from its definition: a checksum of all changes in order, in their backend encoding. At or
+/// below the compacted revision, only the newest change of each live key is included.
 final class KeysHash {
     private record Change(long main, long sub, Event event) {}
 

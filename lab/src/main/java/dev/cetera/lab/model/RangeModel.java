@@ -26,7 +26,7 @@ final class RangeModel {
                 new ArrayList<>(found.stream().filter(kv -> passes(request, kv)).toList());
         boolean sorted = request.getSortOrder() != SortOrder.NONE;
         if (!sorted && limit > 0 && shown.size() == found.size() && !hasFilters(request)) {
-            // A target without an order sorts only what the limit lets through, and one more.
+            // With a sort target but no sort order, etcd sorts only the first `limit + 1` keys.
             shown = new ArrayList<>(shown.subList(0, (int) Math.min(shown.size(), limit + 1)));
         }
         shown.sort(order(request));
@@ -49,7 +49,7 @@ final class RangeModel {
                 && isWithin(request.getMinCreateRevision(), kv.getCreateRevision(), request.getMaxCreateRevision());
     }
 
-    /// @param least 0 for no bound, as `most`
+    /// Returns whether the number is within the inclusive bounds, where 0 means unbounded.
     private static boolean isWithin(long least, long number, long most) {
         return (least == 0 || least <= number) && (most == 0 || number <= most);
     }

@@ -41,7 +41,7 @@ record RevisionState(
         return (mixed ^ kv.getLease() ^ mixed >>> 32) * 0xD6E8FEB86659FD93L + kv.getModRevision();
     }
 
-    /// @param asked from the first to this one
+    /// Returns the state at a revision between the first and this one.
     RevisionState at(long asked) {
         var revisionState = this;
         while (revisionState.revision > asked) {

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// A sorted map. Immutable: a change makes another one, which shares all but a path with the one before.
+/// A persistent sorted map. An update returns a new map that shares all but one path with the old one.
 ///
-/// It is a treap whose priorities follow from the keys, so equal maps have equal shapes.
+/// It is a treap whose priorities are derived from the keys, so equal maps have equal shapes.
 final class SortedTree<K, V> {
     private record Node<K, V>(
             K key,
@@ -128,9 +128,9 @@ final class SortedTree<K, V> {
         }
     }
 
-    /// The values of the keys from one on, up to another that is not among them, in order.
+    /// Returns the values of the keys in a half-open range, in key order.
     ///
-    /// @param end null for no end
+    /// @param end the exclusive end, or null if unbounded
     List<V> between(K from, @Nullable K end) {
         var found = new ArrayList<V>();
         between(root, from, end, found);

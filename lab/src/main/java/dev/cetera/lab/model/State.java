@@ -26,16 +26,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// One moment of a store: its keys now and at all revisions before, what is compacted, and the leases.
-/// Immutable, and cheap to branch from: what follows shares what is the same.
+/// The state of a store: its keys at all revisions so far, its compacted revision and its leases. Immutable; successor
+/// states share structure, so branching is cheap.
 ///
-/// It knows no time. That a lease ends is a step of its own ([#endLease]).
+/// The model has no clock. A lease expiry is an explicit step ([#endLease]).
 public final class State {
-    /// Nothing written, revision 1.
+    /// The empty store, at revision 1.
     public static final State EMPTY =
             new State(RevisionState.FIRST, -1, SortedTree.empty(Comparator.<Long>naturalOrder()), 0);
 
-    /// What a request comes to. A refused one changes nothing.
+    /// The result of a request. A rejected request leaves the state unchanged.
     public record Step(State after, Outcome<? extends Message> outcome) {}
 
     private final RevisionState now;
@@ -50,18 +50,18 @@ public final class State {
         this.leasesPrint = leasesPrint;
     }
 
-    // ---- what there is ----
+    // Queries
 
     public long revision() {
         return now.revision();
     }
 
-    /// The first revision that can still be read, -1 when nothing was compacted.
+    /// Returns the oldest readable revision, or -1 if nothing was compacted.
     public long compacted() {
         return compacted;
     }
 
-    /// The time to live of each lease, in seconds, as it was asked for.
+    /// Returns the requested TTL of each lease, in seconds.
     public SortedMap<Long, Long> leases() {
         var leases = new TreeMap<Long, Long>();
         ttls.forEach(leases::put);
@@ -72,7 +72,7 @@ public final class State {
         return ttls.get(id) != null;
     }
 
-    /// All keys in order, as they were at a revision; compacted or not, the model forgets nothing.
+    /// Returns all key-values at a revision, sorted by key. The model retains compacted revisions.
     public List<KeyValue> keysAt(long revision) {
         return now.at(revision).keys().values();
     }
@@ -81,7 +81,7 @@ public final class State {
         return now.keys().get(key);
     }
 
-    /// Keys attached to a lease, in order.
+    /// Returns the keys attached to a lease, in order.
     public List<ByteString> attached(long lease) {
         return now.keys().values().stream()
                 .filter(kv -> kv.getLease() == lease)
@@ -89,31 +89,30 @@ public final class State {
                 .toList();
     }
 
-    /// What a revision changed, in order, each event with the key-value before it.
+    /// Returns the events of a revision in order, each with its previous key-value.
     public List<Event> eventsOf(long revision) {
         return now.at(revision).events();
     }
 
-    /// The state as it was at a revision, of which nothing was compacted; without leases.
+    /// Returns the state at a revision, without compactions or leases.
     public State asOf(long revision) {
         return new State(now.at(revision), -1, EMPTY.ttls, 0);
     }
 
-    /// The same for equal states, and nearly certainly another one for others: all revisions count, with what
-    /// is compacted and which leases there are.
+    /// Returns a fingerprint of all revisions, the compacted revision and the lease IDs. Collisions are very unlikely.
     public long print() {
         return (now.print() ^ leasesPrint) * 0x9E3779B97F4A7C15L + compacted;
     }
 
-    /// etcd's HashKV of a revision when another one is compacted; null when no key lives then: etcd hashes
-    /// what the compaction has not got to yet.
+    /// Returns etcd's HashKV at a revision, given the compacted revision. Returns null if a compacted store has no
+    /// live key, because etcd's hash then depends on the compaction's progress.
     public @Nullable Integer hash(long revision, long compactedThen) {
         return KeysHash.of(now.at(revision), compactedThen);
     }
 
-    // ---- what happens ----
+    // Transitions
 
-    /// Carries out a request of a client. A grant must have its id.
+    /// Applies a client request. A lease grant must specify its ID.
     public Step apply(Message request) {
         return switch (request) {
             case PutRequest put -> new TxnModel(this, now, ttls).put(put);
@@ -156,7 +155,7 @@ public final class State {
                 new Done<>(response.build()));
     }
 
-    /// A lease ends, and all keys attached to it with it, in one revision.
+    /// Ends a lease and deletes all its keys in one revision.
     public State endLease(long id) {
         if (!hasLease(id)) {
             throw new IllegalArgumentException("there is no lease " + id);

@@ -38,7 +38,7 @@ final class TxnModel {
         this.keys = start.keys();
     }
 
-    /// The revision as this request sees it.
+    /// Returns the current revision as this request sees it.
     private long revision() {
         return events.isEmpty() ? start.revision() : start.revision() + 1;
     }
@@ -51,7 +51,7 @@ final class TxnModel {
         return new State.Step(events.isEmpty() ? state : state.movedTo(moment()), new Done<>(response));
     }
 
-    // ---- single requests ----
+    // Single requests
 
     State.Step put(PutRequest put) {
         boolean noLease = put.getLease() != 0 && leases.get(put.getLease()) == null;
@@ -91,7 +91,7 @@ final class TxnModel {
         }
     }
 
-    // ---- puts and deletions ----
+    // Puts and deletes
 
     private @Nullable Refusal refusal(PutRequest put) {
         if ((put.getIgnoreValue() || put.getIgnoreLease()) && keys.get(put.getKey()) == null) {
@@ -137,7 +137,7 @@ final class TxnModel {
         return response.setHeader(State.header(revision())).build();
     }
 
-    // ---- ranges ----
+    // Ranges
 
     private @Nullable Refusal refusal(RangeRequest request) {
         if (request.getRevision() > start.revision()) {
@@ -152,9 +152,11 @@ final class TxnModel {
         return RangeModel.answer(source, request, revision());
     }
 
-    // ---- transactions: comparisons, then all that can be refused, then the operations ----
+    // Transactions: evaluate the compares, validate the chosen operations, then run them
 
-    /// @param nested in the order of the nested transactions among the operations
+    /// The branch that a transaction takes.
+    ///
+    /// @param nested the paths of the nested transactions, in operation order
     private record Path(boolean succeeded, List<RequestOp> ops, List<Path> nested) {}
 
     private Path decide(TxnRequest request) {
@@ -210,7 +212,8 @@ final class TxnModel {
         return null;
     }
 
-    /// Other than in a range alone, a negative revision is one that was compacted.
+    /// Validates the revision of a range in a transaction. Unlike in a standalone range, a negative revision counts
+    /// as compacted.
     private @Nullable Refusal checkedRange(long asked) {
         if (asked > start.revision()) {
             return Refusal.FUTURE_REVISION;

@@ -22,10 +22,10 @@ import java.util.function.Supplier;
 /// operations that bypass the log, and that other users are denied operations that the workload only attempts with
 /// permission. Confined to the simulation thread.
 final class AuthProbes {
-    /// As the end of a range in a request: none.
+    /// The `range_end` that means "unbounded".
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
-    /// All requests about users and roles, but that for a token.
+    /// The auth requests other than Authenticate and AuthStatus.
     private static final List<FieldDescriptor> ADMINISTRATION = InternalRaftRequest.getDescriptor().getFields().stream()
             .filter(field ->
                     field.getName().startsWith("auth_") && !field.getName().equals("auth_status"))
@@ -36,8 +36,10 @@ final class AuthProbes {
     private final Set<Long> leases;
     private final Collection<KeyValue> keys;
 
-    /// @param authModel of the moment, as everything else
-    /// @param keys   in their order
+    /// Creates probes for the member's current state.
+    ///
+    /// @param authModel the expected auth state
+    /// @param keys the expected key-values, sorted by key
     AuthProbes(Host host, AuthModel authModel, Set<Long> leases, Collection<KeyValue> keys) {
         this.host = host;
         this.authModel = authModel;
@@ -54,7 +56,7 @@ final class AuthProbes {
         }
     }
 
-    /// Ranges like those that somebody was granted.
+    /// Probes watch permission on ranges derived from the granted ones.
     private void watch(String user) {
         var node = host.desk().as(new Caller.User(user));
         for (var permissions : authModel.roles().values()) {
@@ -72,7 +74,7 @@ final class AuthProbes {
         }
     }
 
-    /// Whoever may end a lease may keep it alive.
+    /// Checks that a user may renew exactly the leases that it may revoke.
     private void renew(String user) {
         var needs = needs(user);
         for (long lease : leases) {
@@ -103,7 +105,7 @@ final class AuthProbes {
         }
     }
 
-    /// Asks only who counts leases down, and so need ask nobody else.
+    /// Requests a lease's keys, but only from the primary lessor, which does not need to forward the request.
     private void askForLeasedKeys(String user) {
         var leased = keys.stream().filter(kv -> kv.getLease() != 0).findFirst();
         if (leased.isEmpty()
@@ -119,7 +121,7 @@ final class AuthProbes {
         node.leaseTimeToLive(request, new Callback<>() {
             @Override
             public void done(LeaseTimeToLiveResponse response) {
-                // The rights are those of this moment, which may be a later one.
+                // Check against the permissions at response time, which may have changed since the request.
                 for (var key : response.getKeysList()) {
                     ReferenceLog.check(
                             node.mayWatch(key.toByteArray(), new byte[0]) == null,

@@ -21,12 +21,14 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What clients have saved of the members' databases: each can be opened, holds what its revision held, and lacks
-/// nothing that the member had shown to anybody before. Confined.
+/// Checks the snapshots that clients save. Each must open, match the model at its revision, and contain every revision
+/// that the member had exposed before. Confined to the simulation thread.
 final class Backups {
     private static final int CHECKSUM_BYTES = 32;
 
-    /// @param at when the client had all of it
+    /// A saved snapshot.
+    ///
+    /// @param at the time the client received its last byte
     private record Saved(String member, long at, long revision) {}
 
     private final ReferenceLog referenceLog;
@@ -42,9 +44,9 @@ final class Backups {
         return all.size();
     }
 
-    /// A client has just saved a member's database.
+    /// Checks a snapshot that a client has just saved.
     ///
-    /// @param saved with its checksum at the end
+    /// @param saved the database, followed by its SHA-256 checksum
     void look(String member, ByteString saved) {
         var database = saved.substring(0, saved.size() - CHECKSUM_BYTES).toByteArray();
         ReferenceLog.check(
@@ -78,8 +80,8 @@ final class Backups {
         }
     }
 
-    /// Looks at what clients were told. An earlier life of the member counts, too: it serves nobody before it has
-    /// all that it had then.
+    /// Checks each snapshot against the member's earlier responses. Responses from before a restart count too,
+    /// because a member serves only after it has recovered that state.
     void check(History history) {
         for (var one : all) {
             var calls = history.operations().stream()
@@ -102,7 +104,7 @@ final class Backups {
         }
     }
 
-    /// The revision in the header of the answer; 0 without.
+    /// Returns the revision in the response header, or 0 if there is none.
     private static long shown(Operation call) {
         return call.outcome() instanceof Outcome.Answered(var response) ? revision(response) : 0;
     }

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Injects silent bit flips on a disk. Confined to the simulation thread.
 final class BitFlips {
-    /// What came of it.
+    /// The effect of a bit flip.
     enum Outcome {
-        /// The member did not start, and named the file.
+        /// The member refused to start and named the corrupt file.
         REFUSED,
-        /// It started, and nothing was lost.
+        /// The member started and lost nothing.
         HARMLESS,
-        /// It started with other data, which a comparison of members shows. Pages of the database have no
-        /// checksums.
+        /// The member started with different data, which only a comparison of members reveals. Backend pages
+        /// have no checksums.
         FOUND_BY_COMPARING
     }
 
@@ -36,7 +36,7 @@ final class BitFlips {
         Engine open(FakeDisk disk) throws IOException;
     }
 
-    /// What a disk writes in one piece.
+    /// The unit of atomic disk writes.
     private static final int SECTOR_BYTES = 512;
 
     private static final Path DATABASE = Host.DATA.resolve("member/snap/db");
@@ -51,12 +51,11 @@ final class BitFlips {
         outcomes.merge(outcome, 1, Integer::sum);
     }
 
-    /// Turns over one bit of a file that has a checksum: of a snapshot, or of the newest segment of the log
-    /// (older ones may never be read again). In a log that is a bit of a record which is not the last one and
-    /// has no piece of a sector that is all zero: damage to others, or to the length of a record, may look
-    /// like a write that the power failed in, and such an end is cut off, as etcd does.
+    /// Flips one bit in a checksummed file: a snapshot or the newest WAL segment (older segments may never be read
+    /// again). In the WAL it avoids length fields, the last record, and records with an all-zero sector chunk.
+    /// Damage there can look like a torn write, and such a tail is truncated, as in etcd.
     ///
-    /// @return which; null when there is none
+    /// @return the damaged file, or null if there is no suitable one
     static @Nullable Path inLogOrSnapshot(FakeDisk disk, Random random) throws IOException {
         var newest = disk.files().keySet().stream()
                 .filter(path -> path.toString().endsWith(".wal"))
@@ -86,8 +85,8 @@ final class BitFlips {
         return new BitPosition(random.nextInt(file.length), random.nextInt(8));
     }
 
-    /// A place in a record that is followed by another one; null when there is none, or when the record would
-    /// then look as if the power had failed in it.
+    /// Returns a position in a record other than the last, or null if there is none or the flip would make the
+    /// record look torn.
     private static @Nullable BitPosition inRecord(byte[] log, Random random) {
         var frames = ByteBuffer.wrap(log).order(ByteOrder.LITTLE_ENDIAN);
         var starts = new ArrayList<Integer>();
@@ -126,12 +125,12 @@ final class BitFlips {
         return false;
     }
 
-    /// What a member would make of its database with one bit turned over. Tried on a copy: a member that
-    /// serves such data breaks its promises, and nothing of its own could tell it.
+    /// Checks how a member handles a flipped bit in its backend. It uses a copy of the disk, because a member
+    /// cannot detect such damage and would violate its guarantees by serving the data.
     void tryDatabase(String name, FakeDisk disk, Random random, Opener opener) throws IOException {
         var sound = disk.copy();
         var rotten = disk.copy();
-        rotten.limitCapacity(Long.MAX_VALUE); // one trouble at a time
+        rotten.limitCapacity(Long.MAX_VALUE); // one fault at a time
         if (!rotten.exists(DATABASE) || rotten.size(DATABASE) == 0) {
             return;
         }

@@ -18,7 +18,7 @@ final class BugInjector {
         this.injectedBug = injectedBug;
     }
 
-    // ---- the disk ----
+    // Disk
 
     FakeDisk spoil(FakeDisk disk) {
         if (injectedBug == InjectedBug.VOTE_NOT_PERSISTED || injectedBug == InjectedBug.ENTRIES_NOT_PERSISTED) {
@@ -30,7 +30,7 @@ final class BugInjector {
         return disk;
     }
 
-    /// What was written to a log since its last sync.
+    /// Tracks what was written to the WAL since its last sync.
     private static final class Unsynced implements LogView.Listener {
         private final LogView log;
         private boolean entries;
@@ -60,14 +60,14 @@ final class BugInjector {
         public void promised(HardState before, HardState now) {}
     }
 
-    // ---- the network ----
+    // Network
 
-    /// What leaves instead of a message.
+    /// Returns the message to send in place of the given one.
     Message leaving(Message message) {
         return injectedBug == InjectedBug.CONFIGURATION_EARLY ? committingChanges(message) : message;
     }
 
-    /// What comes back to the sender, as if the message had been answered at once.
+    /// Returns forged replies that are delivered to the sender immediately.
     List<Message> echo(Message message) {
         if (injectedBug == InjectedBug.READ_WITHOUT_QUORUM
                 && message instanceof Message.Heartbeat beat

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 /// Checks a member's token provider against a reference model. A token is valid for its user from the entry that
 /// registers it until an entry invalidates it or it has been idle for its TTL. Confined to the simulation thread.
 final class CheckedTokenProvider implements TokenProvider {
-    /// @param deadlineNanos by the member's clock
+    /// A valid token in the model.
+    ///
+    /// @param deadlineNanos the expiry time, on the member's clock
     private record Session(String user, long deadlineNanos) {}
 
     private final String member;
@@ -20,14 +22,16 @@ final class CheckedTokenProvider implements TokenProvider {
     private final LongSupplier nanos;
     private final Map<String, Session> twin = new TreeMap<>();
 
-    /// Looked for and not there. None of them may come to be known later: its user was turned away, and need only
-    /// have waited.
+    /// Tokens that were looked up and not found. None may be registered later: the member should have waited for
+    /// its entry instead of rejecting the user.
     private final Set<String> missed = new TreeSet<>();
 
     private boolean enabled;
 
-    /// @param ttlNanos how long a token lives unused
-    /// @param nanos    the member's clock
+    /// Wraps a token provider.
+    ///
+    /// @param ttlNanos the idle time after which a token expires
+    /// @param nanos the member's clock
     CheckedTokenProvider(String member, TokenProvider tokenProvider, long ttlNanos, LongSupplier nanos) {
         this.member = member;
         this.tokenProvider = tokenProvider;
@@ -84,7 +88,7 @@ final class CheckedTokenProvider implements TokenProvider {
         }
     }
 
-    // ---- what the log says of them ----
+    // Updates from applied entries
 
     @Override
     public void enabled() {

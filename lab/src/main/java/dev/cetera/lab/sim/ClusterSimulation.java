@@ -31,42 +31,42 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// A cluster, from one seed: whole members work for their clients while everything goes wrong that can; then
-/// nothing does, and within a bounded time all is as if nothing had happened. Confined to one thread.
+/// Simulates a cluster from one seed. Complete members serve clients under injected faults; then the faults stop, and
+/// the cluster must recover within a bounded time. Confined to one thread.
 ///
-/// Clients are a [Workload], which asks the members through their gRPC services; the promises of a store are
-/// looked for in its history in the end ([FinalChecks]). Besides, [Invariants] hold all the time, and [ReferenceLog]
-/// says from the log alone what state and answers must be.
+/// A [Workload] calls the members through their gRPC services, and [FinalChecks] checks its history at the end.
+/// Throughout the run, [Invariants] checks Raft's safety properties, and [ReferenceLog] derives the expected state and
+/// responses from the log alone.
 public final class ClusterSimulation {
     private static final int SHOWN_LINES = 150;
 
-    /// How long clients go on in one of [#ONCE_CALM] runs when all troubles are over. That is nearly as long as the
-    /// troubles take, and much more gets done in it.
+    /// How long clients continue after the faults, in one of [#ONCE_CALM] runs. It is nearly as long as the fault
+    /// phase, and far more requests complete in it.
     private static final long CALM = 20 * EventQueue.SECOND;
 
     private static final int ONCE_CALM = 3;
 
     private static final int ONCE_IN_STEP = 4;
 
-    /// Of so many runs one has its last compactions in the last seconds of the troubles.
+    /// One in this many runs has its last compactions in the final seconds of the fault phase.
     private static final int ONCE_COMPACTED = 3;
 
-    /// Of so many runs one has clients of the v2 API.
+    /// One in this many runs has v2 API clients.
     private static final int ONCE_LEGACY = 4;
 
-    /// Of clusters of three, every so many have one member more: half of an even number is no majority.
+    /// One in this many three-member clusters gets a fourth member, to check that half is not a majority.
     private static final int WITH_ONE_MORE = 8;
 
-    /// Of clusters of three and more, every so many begin without their last founder.
+    /// One in this many clusters of three or more bootstraps without its last initial member.
     private static final int WITHOUT_ONE = 8;
 
-    /// Of clusters that can be downgraded, one in so many is, in the middle of the faults.
+    /// One in this many clusters that support Downgrade is downgraded during the faults.
     private static final int ONCE_DOWNGRADED = 3;
 
     /// One cluster in so many changes its release repeatedly; never one that is downgraded by etcd's protocol.
     private static final int ONCE_CHANGED = 3;
 
-    /// Of clusters that can have learners, one in so many gets one before the faults.
+    /// One in this many clusters that support learners gets one before the faults.
     private static final int ONCE_WITH_LEARNER = 3;
 
     private static final List<String> LEASE_GATES = List.of(
@@ -80,11 +80,11 @@ public final class ClusterSimulation {
     private final boolean lastIsLate;
     private final Random random;
 
-    /// The clocks of all members are true: then only chance keeps two from standing for election at the same time.
+    /// Whether all clocks run without drift, so that only the randomized timeout prevents simultaneous campaigns.
     private final boolean inStep;
 
-    /// Members refuse entries as those of etcd up to 3.4 do: they name the end of their log, and not how far it may
-    /// agree with the leader's.
+    /// Whether members reject appends like etcd 3.4 and earlier, with their last index as the hint instead of the
+    /// last index that may match the leader's log.
     private final boolean refusesAsOld;
 
     private final EventQueue eventQueue = new EventQueue();
@@ -103,7 +103,7 @@ public final class ClusterSimulation {
     private final SimLimits simLimits;
     private final BitFlips bitFlips = new BitFlips();
 
-    /// Hosts that the log says are members.
+    /// The hosts that are members according to the log.
     private final Set<Host> toRun = new HashSet<>();
 
     private int crashes;
@@ -120,7 +120,7 @@ public final class ClusterSimulation {
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.simLimits = SimLimits.any(child());
-        // Not the very first number, which is much the same for all small seeds.
+        // Do not use the first random number, which is similar for all small seeds.
         this.inStep = random.nextInt(ONCE_IN_STEP) == 0;
         this.refusesAsOld = random.nextBoolean();
         this.bugInjector = new BugInjector(injectedBug);
@@ -157,15 +157,15 @@ public final class ClusterSimulation {
 
     /// Runs one seed.
     ///
-    /// @param members that found the cluster, at least 1; of three now and then one more
-    /// @throws SimulationFailure when a promise is broken
+    /// @param members the number of initial members, at least 1; some seeds turn 3 into 4
+    /// @throws SimulationFailure if a guarantee is violated
     public static Report run(long seed, int members) {
         return run(seed, members, InjectedBug.NONE, Trace.Reader.NOBODY);
     }
 
-    /// As above, with members that are broken on purpose, to see whether it would be noticed.
+    /// Runs one seed with an injected bug, to test that the checks detect it.
     ///
-    /// @param reader shown all of the trace
+    /// @param reader receives the full trace
     static Report run(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
         var simulation = new ClusterSimulation(seed, members, injectedBug, reader);
         try {
@@ -229,7 +229,7 @@ public final class ClusterSimulation {
         if (releaseChanges != null) {
             finalChecks.await(releaseChanges::unfinished);
         }
-        // A rehearsal takes its time, too: no run has both.
+        // The quiescent scenarios take time too, so a run has either them or the calm phase.
         int ending = random.nextInt(ONCE_CALM);
         finalChecks.pass(ending == 0 ? CALM : 0);
         finalChecks.members().forEach(network::checkAddresses);
@@ -255,7 +255,8 @@ public final class ClusterSimulation {
         return report();
     }
 
-    /// The last founder is only started when another one is ready. They are a majority, and don't wait for him.
+    /// Starts the last initial member only after another one serves. The others form a majority and must not wait
+    /// for it.
     private void serveWithoutLast() throws Exception {
         faultSchedule.putOff();
         var last = hosts.getLast();
@@ -265,8 +266,8 @@ public final class ClusterSimulation {
         eventQueue.in(0, last::start);
     }
 
-    /// All compactions come within a second, and some members take long over them: who leaves one unfinished has no
-    /// later one that makes up for it.
+    /// Runs all compactions within one second and slows them on some members, so that no later compaction hides an
+    /// unfinished one.
     private void compactAtOnce(long moment) {
         workload.compact(0);
         eventQueue.at(moment, () -> workload.compact(20));
@@ -287,7 +288,7 @@ public final class ClusterSimulation {
         return changes;
     }
 
-    /// Asks every member that serves; the request may fail at all of them.
+    /// Sends a downgrade request to every serving member. It may fail on all of them.
     private void downgrade() {
         var request = DowngradeRequest.newBuilder()
                 .setAction(DowngradeRequest.DowngradeAction.ENABLE)
@@ -329,7 +330,7 @@ public final class ClusterSimulation {
         return counts.report(trace.hash());
     }
 
-    /// What is left to look at after a failure.
+    /// Collects the evidence of a failure.
     private SimulationFailure.Artifacts remains() {
         var disks = new TreeMap<String, FakeDisk>();
         hosts.forEach(host -> disks.put(host.name, host.disk()));
@@ -340,7 +341,7 @@ public final class ClusterSimulation {
         return workload.history(false, hosts.size());
     }
 
-    // ---- hosts ----
+    // Hosts
 
     private Host found() {
         var name = "m" + (hosts.size() + 1);
@@ -368,7 +369,7 @@ public final class ClusterSimulation {
         return names.stream().map(one -> one + "=" + Host.peerUrl(one)).collect(Collectors.joining(","));
     }
 
-    /// By where clients reach the member.
+    /// Returns a function from the client URL to the member's configuration.
     private Function<String, MemberConfig> config(String name, String initialCluster, Clustering.Beginning beginning) {
         return clientUrl -> new MemberConfig(
                         name,
@@ -401,7 +402,7 @@ public final class ClusterSimulation {
         return LEASE_GATES.get(Math.floorMod(seed / Releases.ALL.size() + name.hashCode(), LEASE_GATES.size()));
     }
 
-    /// A member that comes later is told who the others are.
+    /// Starts a host after a delay. One that is not an initial member is configured to join the current membership.
     private void startLater(Host host) {
         eventQueue.in((200 + random.nextInt(3_000)) * EventQueue.MILLISECOND, () -> {
             if (leaving || host.isGone()) {
@@ -414,7 +415,7 @@ public final class ClusterSimulation {
         });
     }
 
-    /// The members as the log has them, each with all its addresses.
+    /// Returns the membership in the log as an `initial-cluster` value, with all peer URLs.
     private String asAnnounced() {
         var all = new ArrayList<String>();
         for (var urls : referenceLog.peerUrls()) {
@@ -607,7 +608,8 @@ public final class ClusterSimulation {
             hosts.stream().filter(Host::leads).findFirst().ifPresent(leader -> publishLate(leader, id));
         }
 
-        /// What a member says of itself while it is being removed may come into the log behind that.
+        /// Publishes attributes for a removed member. A real publish request can also be committed after a
+        /// concurrent removal.
         private void publishLate(Host leader, long removed) {
             leader.soon(leader.life(), 0, () -> {
                 trace.add(leader.name, "is passed on the name of a removed member");

@@ -31,7 +31,7 @@ final class DelayingNode implements InvocationHandler {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // the signature says of what the answer is
+    @SuppressWarnings("unchecked") // the method signature fixes the callback's type
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         if (arguments != null && arguments[0] instanceof Caller caller) {
             return of(node.as(caller), executors);

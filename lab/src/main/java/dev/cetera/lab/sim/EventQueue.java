@@ -23,7 +23,7 @@ final class EventQueue {
     private long now;
     private long count;
 
-    /// Nanoseconds since the simulation began.
+    /// Returns the nanoseconds since the simulation began.
     long now() {
         return now;
     }
@@ -32,12 +32,12 @@ final class EventQueue {
         at(now + delayNanos, what);
     }
 
-    /// A moment that has passed already means at once.
+    /// Schedules an action. A time in the past means now.
     void at(long nanos, Action what) {
         events.add(new Event(Math.max(now, nanos), count++, what));
     }
 
-    /// Lets time pass up to `nanos`.
+    /// Runs all events up to `nanos` and advances the clock to it.
     void runUntil(long nanos) throws Exception {
         for (var next = events.peek(); next != null && next.nanos() <= nanos; next = events.peek()) {
             step();
@@ -45,7 +45,7 @@ final class EventQueue {
         now = nanos;
     }
 
-    /// Lets the next event happen. There always is one while any member lives.
+    /// Runs the next event. The queue is never empty while a member is running.
     void step() throws Exception {
         var next = events.remove();
         now = next.nanos();

@@ -25,18 +25,18 @@ final class FaultSchedule {
         FAILED_SYNC,
         FULL_DISK,
         READ_ERROR,
-        /// In a file that has checksums.
+        /// A bit flip in a checksummed file.
         ROT,
         DATABASE_ROT,
         PAUSE,
         STUCK_DISK,
         SLOW_DISK,
-        /// For long answers.
+        /// The memory budget for large responses is exhausted.
         NO_ROOM,
         ISOLATE,
         ISOLATE_LEADER,
-        /// Nobody hears the leader any more, and it hears the others late: their old answers keep it in the
-        /// belief that it leads beside another one.
+        /// The leader's messages are dropped and replies to it are delayed. The stale replies keep it in office
+        /// while another leader is elected.
         OUTDATE_LEADER,
         SPLIT,
         ONE_WAY,
@@ -44,24 +44,24 @@ final class FaultSchedule {
         SLOW_LINK,
         RECONNECT,
         CLOCK_JUMP,
-        /// Clients don't reach a member, while the others do.
+        /// Clients cannot reach a member, but its peers can.
         CUT_CLIENTS,
         SLOW_CLIENTS,
         TRANSFER,
         DEFRAGMENT,
-        /// The power goes at some write in the middle of it.
+        /// Power fails at a write during defragmentation.
         CRASH_IN_DEFRAGMENT,
-        /// The power goes at some operation of taking over a database from another member.
+        /// Power fails at a disk operation during snapshot installation.
         CRASH_IN_INSTALLATION,
         ADD,
         REMOVE,
-        /// Members are reached elsewhere.
+        /// A member's peer URLs change.
         MOVE,
-        /// A sound member is said to be damaged, and nobody changes anything until that is taken back.
+        /// A CORRUPT alarm is raised for a healthy member and blocks writes until it is disarmed.
         FALSE_ALARM,
-        /// Befalls leaders alone, at the worst moment.
+        /// A new leader's messages are disrupted right after its election.
         STUMBLE,
-        /// A leader falls when it has just sent a change of the members.
+        /// A leader is isolated just after it sends a configuration change.
         INTERRUPTED_CHANGE
     }
 
@@ -69,20 +69,20 @@ final class FaultSchedule {
     interface FaultTarget {
         List<Host> hosts();
 
-        /// A new host, which is no member yet.
+        /// Creates a host that is not yet a member.
         Host another();
 
-        /// Whether the cluster has a feature now, or may get it by a change of release.
+        /// Returns whether the cluster has a feature now, or may get it by a change of release.
         boolean mayHave(Feature feature);
 
-        /// Whether the log says that it is a member.
+        /// Returns whether the host is a member according to the log.
         boolean isToRun(Host host);
     }
 
-    /// By so much more answers are late each time: half of the silence that ends a leadership.
+    /// The increment of the reply delay in `OUTDATE_LEADER`: half an election timeout.
     private static final long LATER = Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND / 2;
 
-    /// Between two such times; long enough for an answer or two.
+    /// The interval between increments, long enough for one or two replies.
     private static final long LATER_EVERY = 2 * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
     private final FaultTarget faultTarget;
@@ -100,7 +100,7 @@ final class FaultSchedule {
     private boolean over;
     private boolean changing;
 
-    /// Nobody knows yet what becomes of a change of the members.
+    /// Whether the outcome of a configuration change is still undetermined.
     private boolean unsure;
 
     FaultSchedule(
@@ -130,7 +130,7 @@ final class FaultSchedule {
         meanPause = (200 + random.nextInt(2_000)) * EventQueue.MILLISECOND;
     }
 
-    /// Nobody gets into trouble before [#begin], not even who comes to lead.
+    /// Suppresses all faults until [#begin], including those triggered by an election.
     void putOff() {
         over = true;
     }
@@ -151,7 +151,7 @@ final class FaultSchedule {
         }
     }
 
-    /// No more troubles, and the end of those there are.
+    /// Stops injecting faults and heals the active ones.
     void end() {
         over = true;
         network.heal();
@@ -159,8 +159,8 @@ final class FaultSchedule {
         faultTarget.hosts().forEach(Host::heal);
     }
 
-    /// A leader that nobody hears, or only one, or of which all hear nothing new, from the very first message
-    /// on; for a moment, and then it may lose its power, too. So logs end with entries that few have.
+    /// May briefly disrupt a new leader from its first message on: no peer or only one receives its messages, or
+    /// none receives new entries. It may then lose power too. This leaves log tails that few members have.
     void elected(Host leader) {
         if (over || faultTarget.hosts().size() == 1 || !kinds.contains(Kind.STUMBLE) || random.nextInt(3) == 0) {
             return;
@@ -190,9 +190,9 @@ final class FaultSchedule {
         eventQueue.in(span(2_000), () -> deaf.forEach(host -> network.mend(leader, host)));
     }
 
-    /// A leader sends a change of the members for the first time, and is cut off soon: before it hears who has it,
-    /// so that the next one finds it at the end of its log; or while the others know that it counts, and are too
-    /// busy to apply it until long after they miss a leader.
+    /// May isolate a leader shortly after it first sends a configuration change. Either it receives no
+    /// acknowledgements, and the next leader finds the change at the end of its log; or the followers know that the
+    /// change is committed, but are too busy to apply it until long after their election timeout.
     void changesMembers(Host leader) {
         if (over
                 || faultTarget.hosts().size() == 1
@@ -220,7 +220,8 @@ final class FaultSchedule {
                 }));
     }
 
-    /// Whoever stands while a change is in doubt is given another one, and has it in the moment in which it leads.
+    /// Submits another configuration change to a candidate while one is undetermined, so that it is pending when
+    /// the candidate becomes leader.
     void stands(Host candidate) {
         if (unsure && !over) {
             unsure = false;
@@ -229,7 +230,7 @@ final class FaultSchedule {
         }
     }
 
-    /// The member takes over a database next.
+    /// Called just before a member installs a snapshot; may schedule a crash.
     void completing(Host host) {
         if (!over && kinds.contains(Kind.CRASH_IN_INSTALLATION) && random.nextBoolean()) {
             happened.merge(Kind.CRASH_IN_INSTALLATION, 1, Integer::sum);
@@ -237,7 +238,7 @@ final class FaultSchedule {
         }
     }
 
-    /// How often each of them befell anybody.
+    /// Returns how often each kind of fault was injected.
     Map<Kind, Integer> happened() {
         return Collections.unmodifiableMap(happened);
     }
@@ -309,13 +310,13 @@ final class FaultSchedule {
             }
             case FALSE_ALARM -> {
                 if (random.nextInt(3) != 0) {
-                    return false; // while it lasts hardly anything else can happen
+                    return false; // keep it rare: the alarm blocks nearly everything else
                 }
                 referenceLog.accuse(host.memberId());
                 operators.accuse(host, host.memberId(), AlarmAction.ACTIVATE);
             }
             case STUMBLE, CRASH_IN_INSTALLATION, INTERRUPTED_CHANGE -> {
-                return false; // these wait for their moment
+                return false; // triggered at critical points instead
             }
         }
         return true;
@@ -333,7 +334,7 @@ final class FaultSchedule {
         });
     }
 
-    // ---- the network ----
+    // Network
 
     private void isolate(Host host) {
         trace.add(host.name, "is isolated");
@@ -345,8 +346,8 @@ final class FaultSchedule {
         }
     }
 
-    /// Answers come later and later, and then nobody hears the leader any more. Those that are on their way by then
-    /// keep it in the belief that it leads, for some seconds, in which another one does.
+    /// Delays replies to the leader more and more, then drops its messages. The replies in flight keep it in office
+    /// for some seconds, during which another leader is elected.
     private boolean outdate(List<Host> up) {
         var leader = up.stream().filter(Host::leads).findFirst().orElse(null);
         if (leader == null || faultTarget.hosts().size() == 1) {
@@ -409,7 +410,7 @@ final class FaultSchedule {
         network.disturb(random.nextInt(200), random.nextInt(100), random.nextInt(300), random.nextInt(1000));
     }
 
-    // ---- operators ----
+    // Operator actions
 
     private boolean transfer(List<Host> up) {
         var leader = up.stream().filter(Host::leads).findFirst().orElse(null);
@@ -420,7 +421,7 @@ final class FaultSchedule {
         return true;
     }
 
-    /// Nobody changes the members of a cluster that is not well: etcd refuses that, too.
+    /// Returns whether the cluster is healthy enough to reconfigure. etcd also rejects membership changes otherwise.
     private boolean isWell(List<Host> up) {
         return !changing
                 && up.stream().filter(Host::isPublished).count()
@@ -442,7 +443,7 @@ final class FaultSchedule {
         return true;
     }
 
-    /// Adds a learner before the faults begin, so that it meets many of them.
+    /// Adds a learner before the faults begin, so that it is exposed to many of them.
     void addLearner() {
         var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
         if (isWell(up)) {
@@ -451,8 +452,9 @@ final class FaultSchedule {
         }
     }
 
-    /// Another operator adds the same process as another member, and asks nobody whether that is wise. Only while
-    /// it has not started: were it removed again before this counts, everybody would wait for one who never comes.
+    /// Adds the same peer URL under another member ID, bypassing the admission checks. This happens only before the
+    /// host has started: if it were removed before this change applies, the cluster would wait for a member that
+    /// never starts.
     private void addAgain(Host added) {
         var leader = faultTarget.hosts().stream()
                 .filter(host -> host.leads() && !host.isPaused())
@@ -464,7 +466,8 @@ final class FaultSchedule {
         }
     }
 
-    /// Never from a pair: whoever is left could wait for the vote of the other one for ever.
+    /// Removes a member, but no voter from three or fewer: the remaining member of a pair could wait forever for
+    /// the other's vote.
     private boolean remove(Host through, List<Host> up) {
         var victim = up.get(random.nextInt(up.size()));
         boolean isLearner = referenceLog.learners().contains(victim.memberId());
@@ -476,7 +479,7 @@ final class FaultSchedule {
         return true;
     }
 
-    /// A member moves to its other address, or back, or gets both.
+    /// Changes a member's peer URLs to its primary address, its alternate one, or both.
     private boolean move(Host through, List<Host> up) {
         var member = up.get(random.nextInt(up.size()));
         // At 3.4 an update that races with the promotion marks the new voter as a learner again, as in etcd.
@@ -493,7 +496,7 @@ final class FaultSchedule {
         return true;
     }
 
-    /// Requests the promotion of each learner through any member: now and then during the faults, and persistently
+    /// Requests the promotion of each learner through any member: occasionally during the faults, and persistently
     /// afterwards.
     void promoteLearners() {
         eventQueue.in(EventQueue.SECOND / 2 + span(500), () -> {
@@ -513,8 +516,8 @@ final class FaultSchedule {
         eventQueue.in(10 * EventQueue.SECOND, () -> changing = false);
     }
 
-    /// Takes back what is said of members, again and again: what was said amid troubles may enter the log long
-    /// after them.
+    /// Disarms CORRUPT alarms periodically, because an alarm proposed during the faults may be committed long after
+    /// them.
     void clearNames() {
         eventQueue.in(EventQueue.SECOND / 2 + span(500), () -> {
             var serving = faultTarget.hosts().stream()
@@ -528,9 +531,10 @@ final class FaultSchedule {
         });
     }
 
-    // ---- damage ----
+    // Corruption
 
-    /// Only befalls one of three or more that are all well: without it there still is a quorum.
+    /// Injects a bit flip, but only with three or more healthy voters, so that a quorum survives the loss of the
+    /// member.
     private boolean rot(Host host, List<Host> up) throws IOException {
         if (!isWell(up) || referenceLog.voters().size() < 3) {
             return false;
@@ -540,7 +544,7 @@ final class FaultSchedule {
         return true;
     }
 
-    /// Operators give up a member, and let a new one take its place.
+    /// Removes a lost member and adds a new one in its place.
     void replace(Host lost) {
         changing = true;
         replace(lost, faultTarget.another());
@@ -564,7 +568,7 @@ final class FaultSchedule {
         eventQueue.in(3 * EventQueue.SECOND, () -> replace(lost, successor));
     }
 
-    // ---- clients ----
+    // Clients
 
     private void cutClients(Host host) {
         trace.add(host.name, "is cut off from clients");

@@ -20,10 +20,10 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A backend file alone, from one seed: hundreds of changes in a commit, all over a tree of three levels, and kill
-/// -9, failed syncs and power losses in between; in the end a full disk, and somebody who reads for long while the
-/// file gets shorter. Members change a few pages at a time, nearly always the last ones, and hardly ever join
-/// branches. Confined to one thread.
+/// Simulates a bolt file without a member, from one seed. Each commit makes hundreds of changes across a three-level
+/// tree, with `kill -9`, failed syncs and power losses in between. The run ends with a full disk and a long-lived
+/// reader during shrinking. Members cover little of this: they change a few pages at a time, nearly always the last
+/// ones, and rarely merge branches. Confined to one thread.
 public final class FileSimulation {
     private static final Path FILE = Path.of("/file");
     private static final byte[] BUCKET = {'b'};
@@ -35,28 +35,28 @@ public final class FileSimulation {
     private static final int COMMITS = 8;
     private static final int KEYS = 1_500;
 
-    /// Of so many lives one ends with a sync that fails, if not sooner.
+    /// One in this many process lifetimes ends with a failed sync, unless it crashes first.
     private static final int ONCE_UNSYNCED = 3;
 
-    /// Operations on the disk before the first commit, where there was one before.
+    /// The number of disk operations that reopening a file takes before the first commit.
     private static final int OPENING = 3;
 
-    /// So long that a branch has a dozen children.
+    /// The key size, chosen so that a branch page has about a dozen children.
     private static final int KEY_BYTES = 40;
 
-    /// Keys that are left in the end.
+    /// The number of keys left at the end.
     private static final int FEW = 20;
 
-    /// Steps towards a shorter file while somebody reads it; fewer are enough to cut off all that may go.
+    /// The number of shrink steps while a reader is open; more than enough to truncate everything allowed.
     private static final int WHILE_READ = 60;
 
-    /// A file that has nothing else to do is as short as it gets by then.
+    /// The number of shrink steps after which an idle file has reached its minimum size.
     private static final int REST = 300;
 
-    /// Where a meta page has the number of its commit.
+    /// The offset of the transaction ID in a meta page.
     private static final int COMMIT_AT = 64;
 
-    /// Of so many seeds one has a file with more rows than a defragmentation copies in a commit.
+    /// One in this many seeds has a file with more rows than defragmentation copies in one commit.
     private static final int ONCE_LARGE = 20;
 
     private static final int MANY_ROWS = 10_001;
@@ -64,10 +64,10 @@ public final class FileSimulation {
     private final Random random;
     private FakeDisk disk;
 
-    /// As of the last commit that is over.
+    /// The contents as of the last completed commit.
     private SortedMap<Integer, Integer> committed = new TreeMap<>();
 
-    /// As of the newest commit that was begun.
+    /// The contents as of the last attempted commit.
     private SortedMap<Integer, Integer> begun = committed;
 
     private FileSimulation(long seed) {
@@ -77,7 +77,7 @@ public final class FileSimulation {
 
     /// Runs one seed.
     ///
-    /// @throws SimulationFailure when the file is not what it must be
+    /// @throws SimulationFailure if the file violates a guarantee
     public static void run(long seed) {
         var simulation = new FileSimulation(seed);
         try {
@@ -103,16 +103,17 @@ public final class FileSimulation {
             }
             checkPlace(bolt);
         }
-        open().close(); // it can't be opened while anybody still holds it
+        open().close(); // fails if the file is still locked
         if (random.nextInt(ONCE_LARGE) == 0) {
             defragmentLarge();
         }
     }
 
-    /// Until the disk goes off, or a sync fails. What that sync should have written the next life still reads, and
-    /// only a power loss takes it away: so that one comes early, when the pages that were given up are used again.
+    /// Commits changes until the disk crashes or a sync fails. After a failed sync, the next process still reads
+    /// the unsynced data, which only a power loss removes. That power loss is therefore scheduled early, when the
+    /// freed pages are reused.
     ///
-    /// @param operations on the disk until it goes off
+    /// @param operations the number of disk operations before the crash
     private void live(int operations) throws IOException {
         disk.failAt(disk.operations() + 1 + operations, Fault.CRASH);
         if (random.nextInt(ONCE_UNSYNCED) == 0) {
@@ -124,7 +125,7 @@ public final class FileSimulation {
                 change(bolt);
             }
         } catch (SimulatedCrash _) {
-            // It goes on with what is left.
+            // Expected; the next lifetime recovers from what is on disk.
         } catch (IOException failed) {
             if (disk.failedSyncs().isEmpty()) {
                 throw failed;
@@ -132,7 +133,7 @@ public final class FileSimulation {
         }
     }
 
-    /// What was committed is there; of a commit that was under way all is, or nothing.
+    /// Opens the file and checks that committed data is present and that an interrupted commit is atomic.
     private Bolt open() throws IOException {
         var bolt = Bolt.open(disk, FILE, OPTIONS);
         var found = contents(bolt);
@@ -144,7 +145,7 @@ public final class FileSimulation {
         return bolt;
     }
 
-    /// Puts keys anywhere, or deletes nearly all of a range: pages are split, joined and given up at every level.
+    /// Puts random keys or deletes most of a range, so that pages are split, merged and freed at every level.
     private void change(Bolt bolt) throws IOException {
         var changed = new TreeMap<>(committed);
         try (var tx = bolt.write()) {
@@ -166,8 +167,8 @@ public final class FileSimulation {
         }
     }
 
-    /// There are only the pages that are free already, and fewer each time: those that are given up are still read.
-    /// A commit that finds too few changes nothing, and keeps none of them.
+    /// Commits on a full disk. Only pages that are already free are available, and an open reader pins newly freed
+    /// ones. A commit that runs out of pages must change nothing and leak none.
     private void changeWithoutRoom(Bolt bolt) throws IOException {
         disk.limitCapacity(0);
         try (var _ = bolt.read()) {
@@ -175,7 +176,7 @@ public final class FileSimulation {
                 try {
                     change(bolt);
                 } catch (DiskFullException _) {
-                    // All is as it was.
+                    // The commit was rolled back.
                 }
             }
         }
@@ -196,8 +197,8 @@ public final class FileSimulation {
         }
     }
 
-    /// Of a real file nothing can be read beyond its end, and the process that tries is killed. Who copies a file
-    /// reads its free pages, too.
+    /// Checks that shrinking does not truncate an open reader's view. Reading a mapped file past its end kills the
+    /// process, and a reader that copies the file reads its free pages too.
     private void shrinkWhileRead(Bolt bolt) throws IOException {
         try (var image = bolt.read()) {
             for (int i = 0; i < WHILE_READ; i++) {
@@ -227,7 +228,7 @@ public final class FileSimulation {
         return ByteBuffer.allocate(KEY_BYTES).putInt(key).array();
     }
 
-    /// Of many lengths; some take several pages.
+    /// Returns a value of varying length; some span several pages.
     private static byte[] value(int value) {
         int length = (value & 0xff) == 0 ? 3 * PAGE : Integer.BYTES + (value >>> 8 & 63);
         return ByteBuffer.allocate(length).putInt(value).array();
@@ -249,7 +250,7 @@ public final class FileSimulation {
         return contents;
     }
 
-    /// A defragmentation copies a bucket piece by piece.
+    /// Checks a defragmentation that needs several commits to copy one bucket.
     private static void defragmentLarge() throws IOException {
         try (var backend = Backend.open(new FakeDisk(1), FILE)) {
             for (int i = 1; i <= MANY_ROWS; i++) {
@@ -263,8 +264,8 @@ public final class FileSimulation {
         }
     }
 
-    /// Every page is in use or known to be free, the file is not much longer than what it holds, and each of the
-    /// last two commits has a meta page.
+    /// Checks that every page is in use or free, that the file is not much larger than its contents, and that the
+    /// meta pages hold the last two commits.
     private void checkPlace(Bolt bolt) throws IOException {
         try (var tx = bolt.write()) {
             var findings = tx.check();

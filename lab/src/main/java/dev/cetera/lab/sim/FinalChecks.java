@@ -43,22 +43,22 @@ final class FinalChecks {
     private static final long HEALS_WITHIN = 60 * EventQueue.SECOND;
     private static final long STEP = 200 * EventQueue.MILLISECOND;
 
-    /// How much faster or slower than true time the clock of a member may go: twice what it does.
+    /// The tolerated clock drift, twice the simulated maximum.
     private static final double CLOCK_RATE = 0.01;
 
-    /// The newest one, and the one that the log goes on from.
+    /// The number of snapshot files that may remain: the newest, and the one that the WAL continues from.
     private static final int MOST_SNAPSHOTS = 2;
 
-    /// A lease may live on for so long, unless many ended at once.
+    /// How long a lease may outlive its deadline, unless many expire at once.
     private static final long OVERDUE = 5 * EventQueue.SECOND;
 
-    /// After an interruption: by then everybody has heard of it.
+    /// The time after an interruption by which all members have noticed it.
     private static final long UNTIL_CALM = 2 * EventQueue.SECOND;
 
-    /// Something to wait for.
+    /// A condition to wait for.
     @FunctionalInterface
     interface Wait {
-        /// What is still in the way, null when nothing is.
+        /// Returns why the condition does not hold yet, or null if it does.
         @Nullable
         String why() throws IOException;
     }
@@ -73,13 +73,13 @@ final class FinalChecks {
     private final QuotaTracker quotaTracker;
     private final Backups backups;
 
-    /// Since then one leader leads, whom nothing keeps from ending leases, and everybody serves.
+    /// The time since which the leader has been stable and able to expire leases, and all members have served.
     private long calmSince;
 
-    /// When clients stopped.
+    /// The time at which the clients stopped.
     private long calmUntil;
 
-    /// Clients were told all that they will be told, and no lease lives.
+    /// Whether clients have received all responses and no lease is left.
     private boolean atRest;
 
     private int undecided;
@@ -122,22 +122,22 @@ final class FinalChecks {
                 .add("checks", "saved snapshots", backups.count());
     }
 
-    /// A member has begun to lead, to serve, or to go on from another one's database: who asked before that may
-    /// never learn what became of it, and a lease may have been given its full time again.
+    /// Records that a member became leader, began serving or installed a snapshot. Earlier requests may never get a
+    /// response, and leases may have been reset to their full TTL.
     void interrupted() {
         if (!atRest) {
             calmSince = eventQueue.now();
         }
     }
 
-    /// A member has done something.
+    /// Checks a member after one of its steps.
     void look(Host host) {
         quotaTracker.look(host);
     }
 
-    /// Lets time pass until all is well, clients have stopped, and what they left has ended.
+    /// Runs until the cluster has recovered, the clients have stopped, and their calls and leases have ended.
     ///
-    /// @param calmNanos how long clients go on when it is
+    /// @param calmNanos how long the clients continue after recovery
     void pass(long calmNanos) throws Exception {
         eventQueue.runUntil(eventQueue.now() + 2 * EventQueue.SECOND);
         await(this::unsettled);
@@ -147,11 +147,11 @@ final class FinalChecks {
         eventQueue.runUntil(calmSince + calmNanos);
         calmUntil = eventQueue.now();
         workload.stop();
-        // Leases that nobody renews any more end, whoever has the right to their keys.
+        // Leases that are no longer renewed must expire, regardless of the permissions on their keys.
         await(this::livingLeases);
         workload.end();
         await(() -> workload.isIdle() ? null : "there are calls without an outcome");
-        await(this::livingLeases); // of late calls
+        await(this::livingLeases); // leases granted by late calls
         await(this::unsettled);
         for (var host : members()) {
             await(() -> hoarded(host));
@@ -242,10 +242,11 @@ final class FinalChecks {
         return unsettled();
     }
 
-    /// What a member keeps although something newer stands for it. A start would tidy up.
+    /// Describes superseded entries or files that a member retains, or returns null. A restart would clean them up
+    /// and hide the leak.
     private @Nullable String hoarded(Host host) throws IOException {
         var log = host.log();
-        // Where there was no room for a snapshot, the next one comes only with further entries.
+        // If a snapshot failed on a full disk, only further entries trigger the next one.
         long most = host.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
         long behind = log.lastIndex() - log.baseIndex();
         if (behind > most) {
@@ -255,7 +256,7 @@ final class FinalChecks {
         if (!host.wasFull() && bytes > 2 * simLimits.logLimits().snapshotBytes()) {
             return host + " has " + bytes + " bytes behind its newest snapshot";
         }
-        // Who leads keeps them for whoever has just taken a snapshot.
+        // A leader retains entries for a follower that has just installed a snapshot.
         long inMemory = host.engine().status().lastIndex() - host.engine().firstIndex() + 1;
         if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > most) {
             return host + " has " + inMemory + " entries in memory, and a snapshot that stands for most of them";
@@ -269,17 +270,17 @@ final class FinalChecks {
             return host + " keeps what was never finished: " + files;
         }
         long snapshots = files.stream().filter(name -> name.endsWith(".snap")).count();
-        // The index of its snapshot is the name of a database that was received.
+        // A received database is named after the index of its snapshot.
         boolean hasOldDatabase = files.stream()
                 .filter(name -> name.endsWith(".snap.db"))
                 .anyMatch(name -> Long.parseLong(name, 0, 16, 16) < log.baseIndex());
         return snapshots > MOST_SNAPSHOTS || hasOldDatabase ? host + " keeps the files " + files : null;
     }
 
-    // ---- whether everybody is served ----
+    // Liveness
 
-    /// Through each member something can be agreed on, and read. One whose removal was under way may leave
-    /// meanwhile.
+    /// Checks that a proposal and a read succeed through every member. A member whose removal was in flight may
+    /// leave meanwhile.
     private void probe() throws Exception {
         var wanted = members();
         var agreed = new HashSet<Host>();
@@ -297,14 +298,14 @@ final class FinalChecks {
         });
     }
 
-    /// Waits until something is agreed on through this member.
+    /// Waits until a proposal through this member is committed.
     void agree(Host through) throws Exception {
         var agreed = new HashSet<Host>();
         ask(through, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
         await(() -> agreed.isEmpty() ? "nothing can be agreed on through " + through : null);
     }
 
-    /// Waits until each member can be read from.
+    /// Waits until a linearizable read succeeds on every member.
     void readEverywhere() throws Exception {
         var wanted = members();
         var read = new LinkedHashSet<Host>();
@@ -319,7 +320,7 @@ final class FinalChecks {
         ask(host, KVGrpc.getRangeMethod(), range, succeeded);
     }
 
-    /// Asks again and again.
+    /// Retries a request until it succeeds.
     private <Q, A> void ask(Host host, MethodDescriptor<Q, A> method, Q request, Set<Host> succeeded) {
         var call = simEndpoints.asRoot(host).newCall(method, CallOptions.DEFAULT);
         call.start(
@@ -339,9 +340,9 @@ final class FinalChecks {
         call.halfClose();
     }
 
-    // ---- the history, and the state ----
+    // History and state
 
-    /// Says whether all promises were kept.
+    /// Checks the final state and the history against all guarantees.
     void judge() throws Exception {
         awaitWatches();
         await(this::unequal);
@@ -360,7 +361,7 @@ final class FinalChecks {
         for (var host : members()) {
             await(() -> kept(host));
         }
-        awaitWatches(); // a client may have noticed only now that it was cut off before, and look elsewhere
+        awaitWatches(); // a client may only now notice a broken stream and reconnect
         var history = workload.history(true, hosts.size());
         for (var watch : history.watches()) {
             legs += watch.legs().size();
@@ -381,11 +382,11 @@ final class FinalChecks {
         calmCalls = Availability.check(history, calmSince + UNTIL_CALM, calmUntil, names);
     }
 
-    /// Whoever leads notices when the others seem to have different keys, if it compares them from time to time.
-    /// Only for the end: they go on seeming so.
+    /// Checks that the leader detects differing hashes, if the periodic corruption check is enabled. Must run last,
+    /// because members keep reporting wrong hashes afterwards.
     void findDamage() throws Exception {
         var suspects = members();
-        // There is no hash where all is compacted up to the newest revision.
+        // There is no hash if the store is compacted up to its current revision.
         boolean isComparable = referenceLog.model().compacted()
                         < referenceLog.model().revision()
                 && !referenceLog.access().enabled()
@@ -394,7 +395,7 @@ final class FinalChecks {
             return;
         }
         int before = referenceLog.accusations();
-        referenceLog.accuse(0); // by the compaction check, if no hash has a majority
+        referenceLog.accuse(0); // the compaction check raises the alarm for ID 0 if no hash has a majority
         for (var host : suspects) {
             referenceLog.accuse(host.memberId());
             host.seemDamaged();
@@ -402,8 +403,8 @@ final class FinalChecks {
         await(() -> referenceLog.accusations() > before ? null : "no leader notices that others have different keys");
     }
 
-    /// By this clients find the members, and new members the others. What a member said of itself in an earlier
-    /// life may have come last.
+    /// Checks the member list, through which clients and new members find the cluster. Attributes published before
+    /// a restart may have been committed last.
     private void checkMemberList(Host host) {
         ReferenceLog.check(
                 referenceLog.wasPublished(host.name, List.of(host.clientUrl())),
@@ -427,14 +428,14 @@ final class FinalChecks {
         });
     }
 
-    /// A new leader lets only so many leases end in a second.
+    /// Returns the allowed expiry delay, given that a new leader limits the rate of lease expiries.
     private long overdue() {
         var limits = simLimits.sizes().state().leases();
         int most = referenceLog.mostLeases();
         return most < limits.spreadFrom() ? OVERDUE : OVERDUE + most * EventQueue.SECOND / limits.endingPerSecond();
     }
 
-    /// What a member has not finished or let go of, now that everything is done.
+    /// Describes unfinished work or unreleased resources of an idle member, or returns null.
     private @Nullable String kept(Host host) throws IOException {
         var conf = host.engine().confState();
         if (!Set.copyOf(conf.voters()).equals(referenceLog.members())) {
@@ -453,7 +454,7 @@ final class FinalChecks {
                 return host + " has " + indexed + " revisions in its index, and " + stored + " in its file";
             }
         }
-        var _ = machine.store().tidy(1); // as after a commit of its own
+        var _ = machine.store().tidy(1); // as after one of the member's own commits
         int remembered = machine.store().remembered();
         if (remembered > 0) {
             return host + " keeps " + remembered + " changes in memory that its file has";
@@ -493,7 +494,8 @@ final class FinalChecks {
         return count;
     }
 
-    /// Who takes parts is sent no more at once than fits, but a single event whole.
+    /// Checks that responses to a watch with `fragment` set stay within the size limit, unless they hold a single
+    /// event.
     private void checkSizes(Watch.WatchStream watchStream) {
         if (!watchStream.request().getFragment()) {
             return;
@@ -516,15 +518,15 @@ final class FinalChecks {
                 .sum();
     }
 
-    /// Somebody who watches has asked a member in vain how far it is. One that was removed has an excuse: nobody
-    /// tells it what is new, until it hears of that.
+    /// Called when a watch progress request got no response. This is allowed only for a removed member, which
+    /// receives no updates until it learns of its removal.
     void silent(String member) {
         ReferenceLog.check(
                 members().stream().noneMatch(host -> host.name.equals(member)),
                 () -> member + " does not say how far watches are");
     }
 
-    /// A client has saved a member's database.
+    /// Checks a snapshot that a client has saved.
     void snapshot(String member, ByteString saved) {
         backups.look(member, saved);
     }

@@ -33,10 +33,10 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A machine with one member on it: its disk, its clocks, the turns of its loops, and all that befalls it.
-/// Confined.
+/// A simulated machine that runs one member. It owns the disk and the clocks, steps the member's loops, and applies
+/// faults. Confined to the simulation thread.
 final class Host implements SimChannel.Target {
-    /// What is turned of a member: the stages of its [Engine], and watching.
+    /// A member's loops: the stages of its [Engine] and the watch dispatcher.
     private enum Stage {
         RAFT,
         WAL,
@@ -54,13 +54,13 @@ final class Host implements SimChannel.Target {
     private static final long TICK = TICK_MILLIS * EventQueue.MILLISECOND;
     private static final long COMMIT = 100 * EventQueue.MILLISECOND;
 
-    /// Access control is seldom on for longer than that.
+    /// A short token TTL, because auth is rarely enabled for longer.
     private static final long TOKEN_TTL = 8 * EventQueue.SECOND;
 
     private static final long SWEEP = 500 * EventQueue.MILLISECOND;
     private static final long PURGE = 3 * EventQueue.SECOND;
 
-    /// By then a member that was killed works again.
+    /// The time by which a killed member is running again.
     private static final long WORKS_AGAIN = 5 * EventQueue.SECOND;
 
     private static final List<String> UNREADABLE = List.of(".wal", ".snap", "db");
@@ -73,23 +73,23 @@ final class Host implements SimChannel.Target {
 
         PeerClient peers(Host host);
 
-        /// A stage of its member was turned, or the member has begun.
+        /// Called after the member starts and after each step of one of its engine stages.
         void turned(Host host) throws IOException;
 
-        /// Whether it has founded the cluster, and everybody whom it would ask at a first start now, one at least,
-        /// knows that it has served clients.
+        /// Returns whether the host is an initial member, and all peers that it can reach (at least one) know
+        /// that it has published its client URLs.
         boolean remembers(Host host);
 
-        /// Its member serves clients from now on.
+        /// Called when the member starts serving clients.
         void serves(Host host);
 
-        /// Its member does not run any more.
+        /// Called when the member has stopped.
         void stopped(Host host);
 
-        /// Its disk is damaged, and the member knows: it will never start again.
+        /// Called when the member has detected disk corruption and will never start again.
         void lost(Host host);
 
-        /// A promise is broken.
+        /// Returns the error for a violated guarantee.
         AssertionError broken(String complaint);
     }
 
@@ -100,7 +100,7 @@ final class Host implements SimChannel.Target {
     private final Trace trace;
     private final Random random;
 
-    /// By where clients reach the member.
+    /// Maps the client URL to the member's configuration.
     private Function<String, MemberConfig> config;
 
     private FakeDisk disk;
@@ -113,27 +113,28 @@ final class Host implements SimChannel.Target {
     private @Nullable SimServices simServices;
     private TokenProvider tokenProvider = TokenProvider.none();
 
-    /// Stages that will be turned anyhow.
+    /// The stages that are already scheduled.
     private final Set<Stage> due = EnumSet.noneOf(Stage.class);
 
-    /// Counts starts; what was meant for an earlier life does not happen.
+    /// The incarnation number, incremented at each start and stop. Events scheduled for an earlier incarnation are
+    /// dropped.
     private int life;
 
     private boolean gone;
     private boolean published;
     private long pausedUntil;
-    /// What was put off waits until then, whether the pause became shorter or not.
+    /// The time until which deferred events wait, even if the pause was cut short.
     private long heldUntil;
     private long stuckUntil;
     private long slowUntil;
     private long busyUntil;
 
-    /// Rests long between two pieces of a compaction.
+    /// Whether the member pauses for a long time between compaction batches.
     private boolean dawdles;
 
     private long faultAt = Long.MAX_VALUE;
 
-    /// When it stops next, only the process ends, and the power goes later.
+    /// Whether the next stop only kills the process, with the power loss following later.
     private boolean losesPowerLater;
 
     private long losesPowerAt;
@@ -143,24 +144,24 @@ final class Host implements SimChannel.Target {
     private int waits;
     private long capacity = Long.MAX_VALUE;
 
-    /// The next start meets a disk that can't be read.
+    /// The suffix of the files that the next start cannot read.
     private @Nullable String unreadable;
 
-    /// A file that has a bit turned over.
+    /// The file with a flipped bit, if any.
     private @Nullable Path rotten;
 
     private long memberId;
 
-    /// In this life.
+    /// Whether the member has been leader since it started.
     private boolean led;
 
-    /// In this life there was a time when its disk had hardly any room.
+    /// Whether the disk has been nearly full since the member started.
     private boolean wasFull;
 
-    /// The member has said itself that it can't go on.
+    /// Whether the member has reported a fatal error.
     private boolean failing;
 
-    /// Others are told of keys that it does not have.
+    /// Whether the member reports a wrong hash to its peers.
     private boolean seemsDamaged;
 
     Host(
@@ -192,7 +193,7 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    /// Where a member may be reached as well.
+    /// Returns a member's alternate peer URL.
     static String otherPeerUrl(String name) {
         return "http://" + name + ":2480";
     }
@@ -206,9 +207,9 @@ final class Host implements SimChannel.Target {
         return name;
     }
 
-    // ---- what others see of it ----
+    // Observable state
 
-    /// Another one in each life.
+    /// Returns the client URL, which changes at every restart.
     String clientUrl() {
         return "http://" + name + ":" + (10_000 + life);
     }
@@ -217,7 +218,7 @@ final class Host implements SimChannel.Target {
         return engine != null;
     }
 
-    /// Removed from the cluster, and stopped.
+    /// Returns whether the member has stopped for good, after its removal or disk corruption.
     boolean isGone() {
         return gone;
     }
@@ -226,12 +227,12 @@ final class Host implements SimChannel.Target {
         return eventQueue.now() < pausedUntil;
     }
 
-    /// Until then something of it was held up by a pause; 0 if nothing ever was.
+    /// Returns the time until which a pause held back events, or 0 if there was no pause.
     long awakeSince() {
         return heldUntil;
     }
 
-    /// Of its last life in which it came up; 0 before that.
+    /// Returns the member ID as of the last successful start, or 0 before that.
     long memberId() {
         return memberId;
     }
@@ -256,13 +257,13 @@ final class Host implements SimChannel.Target {
         return Objects.requireNonNull(engine);
     }
 
-    /// Null where no member serves clients.
+    /// Returns the gRPC services, or null if the member is not serving clients.
     @Override
     public @Nullable HandlerRegistry services() {
         return published && simServices != null ? simServices.services() : null;
     }
 
-    /// As its clients' requests are answered.
+    /// Returns the node that handles client requests.
     LocalNode desk() {
         return Objects.requireNonNull(simServices).desk();
     }
@@ -271,12 +272,12 @@ final class Host implements SimChannel.Target {
         return Objects.requireNonNull(simServices);
     }
 
-    /// Whether the member takes a token for good.
+    /// Returns whether the member accepts a token.
     boolean takes(String token) {
         return tokenProvider.read(token) != null;
     }
 
-    /// What others are told of a hash of its keys.
+    /// Returns the hash that the member reports to its peers in place of the real one.
     int told(int hash) {
         return seemsDamaged ? ~hash : hash;
     }
@@ -294,7 +295,7 @@ final class Host implements SimChannel.Target {
         return life;
     }
 
-    /// Has it looked at now.
+    /// Runs the invariant checks on this member now.
     void look() {
         try {
             environment.turned(this);
@@ -303,9 +304,11 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    // ---- life ----
+    // Lifecycle
 
-    /// @param other by where clients reach the member
+    /// Replaces the configuration.
+    ///
+    /// @param other maps the client URL to the member's configuration
     void configure(Function<String, MemberConfig> other) {
         config = other;
     }
@@ -314,9 +317,9 @@ final class Host implements SimChannel.Target {
         return config.apply(clientUrl());
     }
 
-    /// Starts the member; does nothing where one runs.
+    /// Starts the member, unless it is running or has stopped for good.
     ///
-    /// @return false when it did not come up: the disk failed once more, or nobody told it who it is
+    /// @return false if the start failed, because of another disk fault or because the member could not join
     boolean start() throws Exception {
         if (engine != null || gone) {
             return true;
@@ -331,7 +334,7 @@ final class Host implements SimChannel.Target {
         due.clear();
         int born = life;
         trace.add(name, "starts");
-        // Ends raise that number, too: at every second start.
+        // Stops also increment the number, so this holds at every second start.
         if (life % 4 == 3 && environment.remembers(this)) {
             tryEmptyDisk();
         }
@@ -403,14 +406,15 @@ final class Host implements SimChannel.Target {
                 .propose(InternalRaftRequest.newBuilder().setAuthRoleGrantPermission(grant), Callback.ignoring());
     }
 
-    /// As if its disk had been lost, and with it all that it has promised; nothing of that remains.
+    /// Checks that the member refuses to bootstrap again after losing its disk. The attempt uses a scratch disk and
+    /// has no lasting effect.
     private void tryEmptyDisk() throws IOException {
         var around = NodeEnvironment.of(clock, RaftTransport.NONE, environment.peers(this), 0, this::failed);
         Engine begun;
         try {
             begun = Engine.open(new FakeDisk(0), config(), _ -> {}, around);
         } catch (IOException _) {
-            return; // as it must
+            return; // expected
         }
         begun.close();
         throw environment.broken(name + " has lost its disk, and begins again as if it had never run");
@@ -420,11 +424,11 @@ final class Host implements SimChannel.Target {
         return disk.exists(SNAPSHOTS) ? disk.list(SNAPSHOTS) : List.of();
     }
 
-    /// The log may come to count a received snapshot only after more starts. Each of them keeps the database that
-    /// came with it, and has its index for a name, unless the member's own holds as much.
+    /// Checks that a start keeps each received database (named after its snapshot's index) unless the member's own
+    /// backend has reached that index. The WAL may adopt that snapshot only after further restarts.
     ///
-    /// @param before    the files that there were before the start
-    /// @param contained index up to which the member's own database goes
+    /// @param before the files that existed before the start
+    /// @param contained the consistent index of the member's own backend
     private void checkReceived(List<String> before, long contained) throws IOException {
         var now = snapshotFiles();
         for (var file : before) {
@@ -463,7 +467,7 @@ final class Host implements SimChannel.Target {
         environment.lost(this);
     }
 
-    /// The member is gone, and what was not synced with it.
+    /// Stops the member and discards unsynced data.
     void losePower() {
         trace.add(name, "loses power");
         disk = spoiling.apply(disk.crash());
@@ -487,7 +491,7 @@ final class Host implements SimChannel.Target {
         finishLongWork();
     }
 
-    /// What has a thread of its own ends with its member.
+    /// Ends the member's background thread, if it has one.
     void finishLongWork() {
         if (simThread != null) {
             waits += simThread.waits();
@@ -496,12 +500,12 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    /// How often a loop of the member waited for a lock that was held by work which takes long.
+    /// Returns how often one of the member's loops waited for a lock held by long-running work.
     int waits() {
         return waits;
     }
 
-    /// It was removed, and stops in good order.
+    /// Shuts a removed member down gracefully.
     private void leave() {
         trace.add(name, "leaves");
         var leaving = engine();
@@ -541,7 +545,7 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    /// A member stops when its disk fails or its power does, and when it is refused at its start.
+    /// Handles a stop, which is legitimate only after a disk fault, a power loss or a rejected join.
     private void stopped(Throwable why) {
         trace.add(name, "stops:", String.valueOf(why.getMessage()));
         boolean joins = config().clustering().beginning() == Clustering.Beginning.JOIN;
@@ -570,7 +574,7 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    /// No disk says so by itself here.
+    /// Returns whether the error is an injected fault. The fake disk produces these errors in no other way.
     private static boolean isInjected(Throwable why) {
         for (var cause = why; cause != null; cause = cause.getCause()) {
             var text = String.valueOf(cause.getMessage());
@@ -583,8 +587,8 @@ final class Host implements SimChannel.Target {
         return false;
     }
 
-    /// What a failed sync should have made durable nobody knows: the member must not go on as if it did. Where
-    /// the sync failed in long work, that is about to say so.
+    /// Checks that the member does not continue after a failed sync, since the durability of that data is unknown.
+    /// Skipped during long-running work, which has yet to report the failure.
     private void checkSyncs() {
         if (!failing && engine != null && simThread == null) {
             for (var path : disk.failedSyncs()) {
@@ -595,16 +599,16 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    // ---- what befalls it ----
+    // Faults
 
-    /// Nothing of it moves for a while; then everything does that should have moved.
+    /// Suspends the member for a while. The deferred events run when it resumes.
     void pause(long nanos) {
         trace.add(name, "is paused");
         pausedUntil = eventQueue.now() + nanos;
         heldUntil = Math.max(heldUntil, pausedUntil);
     }
 
-    /// Its log's disk takes nothing for a while.
+    /// Stalls WAL and backend writes for a while.
     void stick(long nanos) {
         trace.add(name, "has a stuck disk");
         stuckUntil = eventQueue.now() + nanos;
@@ -615,13 +619,13 @@ final class Host implements SimChannel.Target {
         slowUntil = eventQueue.now() + nanos;
     }
 
-    /// It applies nothing for a while, as when one entry takes long.
+    /// Stalls the apply loop for a while, as a slow entry would.
     void keepBusy(long nanos) {
         trace.add(name, "is busy");
         busyUntil = eventQueue.now() + nanos;
     }
 
-    /// Its compactions take long until all troubles are over.
+    /// Slows compactions until the faults end.
     void dawdle() {
         dawdles = true;
     }
@@ -633,8 +637,8 @@ final class Host implements SimChannel.Target {
         disk.failAt(at, fault);
     }
 
-    /// The next sync of its log or of its database fails. The system takes what it has not written for written: a
-    /// restart reads it, and perhaps only a later power loss takes it away.
+    /// Fails the next sync of the WAL or the backend. The kernel marks the unwritten pages as clean, so a restart
+    /// reads them, and they may disappear only at a later power loss.
     void failNextSync() {
         trace.add(name, "has a disk whose next sync will fail");
         losesPowerLater = random.nextBoolean();
@@ -642,7 +646,7 @@ final class Host implements SimChannel.Target {
         disk.failNextSync(path -> ofLog ? path.toString().endsWith(".wal") : path.endsWith("db"));
     }
 
-    /// There is hardly any room left, for a while.
+    /// Leaves almost no free disk space for a while.
     void fill(long nanos) {
         trace.add(name, "has a disk that is nearly full");
         capacity = disk.usedBytes() + (random.nextInt(3) << 12);
@@ -651,7 +655,7 @@ final class Host implements SimChannel.Target {
         eventQueue.in(nanos, this::free);
     }
 
-    /// Long answers take all the room that the member has for them, for a while.
+    /// Exhausts the memory budget for large responses for a while.
     void crowd(long nanos) {
         trace.add(name, "has no room for long answers");
         var budget = engine().machine().room();
@@ -668,14 +672,14 @@ final class Host implements SimChannel.Target {
         disk.limitCapacity(capacity);
     }
 
-    /// Loses its power, and then some of its files can't be read.
+    /// Cuts the power and makes some files unreadable at the next start.
     void becomeUnreadable() {
         unreadable = UNREADABLE.get(random.nextInt(UNREADABLE.size()));
         trace.add(name, "will not be able to read", unreadable);
         losePower();
     }
 
-    /// Loses its power, and a bit of its log or a snapshot turns over.
+    /// Cuts the power and flips a bit in the WAL or a snapshot.
     void rot() throws IOException {
         losePower();
         rotten = BitFlips.inLogOrSnapshot(disk, random);
@@ -684,7 +688,7 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    /// As if a bit of its database had turned over; nothing of that remains.
+    /// Tests a flipped backend bit on a copy of the disk.
     void tryRottenDatabase() throws IOException {
         bitFlips.tryDatabase(
                 name,
@@ -694,13 +698,13 @@ final class Host implements SimChannel.Target {
                         copy, config(), _ -> {}, around(RaftTransport.NONE, PeerClient.NONE, noTokensYet())));
     }
 
-    /// From now on others take its keys for different ones.
+    /// Makes the member report wrong hashes from now on.
     void seemDamaged() {
         trace.add(name, "seems to have other keys");
         seemsDamaged = true;
     }
 
-    /// The power goes at some operation of the next defragmentation, if that has as many.
+    /// Cuts the power at the given disk operation of the next defragmentation, if it gets that far.
     void failInDefragmentation(int operations) {
         crashInDefragmentation = operations;
     }
@@ -712,7 +716,7 @@ final class Host implements SimChannel.Target {
         unreadable = null;
         free();
         if (engine != null && faultAt != Long.MAX_VALUE) {
-            kill(); // goes on with a disk that has no fault waiting
+            kill(); // restart with a disk that has no pending fault
         }
         pausedUntil = Math.min(pausedUntil, eventQueue.now());
         stuckUntil = Math.min(stuckUntil, eventQueue.now());
@@ -721,14 +725,15 @@ final class Host implements SimChannel.Target {
         dawdles = false;
     }
 
-    // ---- its loops ----
+    // Loops
 
     @Override
     public void asked(@Nullable String method) {
         asked = method;
     }
 
-    /// Lets something happen in this life of the member, or never; later, where the member is paused then.
+    /// Schedules an action for the given incarnation. It is dropped if that incarnation has ended, and deferred
+    /// while the member is paused.
     @Override
     public void soon(int born, long delayNanos, EventQueue.Action what) {
         eventQueue.in(
@@ -741,9 +746,9 @@ final class Host implements SimChannel.Target {
                 }));
     }
 
-    /// Lets something happen to the member at once, as [#soon] does.
+    /// Like [#soon], but runs the action immediately.
     ///
-    /// @return false when that life is over, or ends by it; then it may not have happened at all
+    /// @return false if the incarnation had ended or ends during the action, which then may not have run
     boolean now(int born, EventQueue.Action what) throws Exception {
         happen(born, () -> {
             what.happen();
@@ -774,8 +779,8 @@ final class Host implements SimChannel.Target {
         void call(Engine engine);
     }
 
-    /// A duty that a pause only puts off: those that were missed all come at once. Members whose clocks are true do
-    /// theirs in the same moments.
+    /// Schedules a periodic task. Runs missed during a pause all happen when it ends. Members without clock drift
+    /// run their tasks at the same instants.
     private void every(long ownNanos, PeriodicTask periodicTask) {
         long period = clock.trueNanos(ownNanos);
         long first = clock.isTrue() ? period - eventQueue.now() % period : random.nextLong(period);
@@ -792,7 +797,7 @@ final class Host implements SimChannel.Target {
                 }));
     }
 
-    /// There may be something to do.
+    /// Schedules all stages, because there may be new work.
     void wake() {
         for (var stage : STAGES) {
             wake(stage);
@@ -855,10 +860,10 @@ final class Host implements SimChannel.Target {
     private final class Executors implements SimServices.Executors {
         private final int born;
 
-        /// It has a thread of its own: others meet its locks.
+        /// Runs a defragmentation on its own thread, so that other work contends for its locks.
         private void defragment(Runnable task) {
             if (simThread != null) {
-                task.run(); // waits for the one that is under way
+                task.run(); // waits for the defragmentation in progress
                 return;
             }
             if (crashInDefragmentation > 0) {

@@ -5,16 +5,15 @@ package dev.cetera.lab.sim;
 enum InjectedBug {
     NONE,
 
-    /// A vote leaves before it is on the disk: syncs of the log do nothing where no entry is to be synced.
+    /// A vote is sent before it is durable: WAL syncs without new entries are skipped.
     VOTE_NOT_PERSISTED,
 
-    /// A follower acknowledges entries before they are on the disk: syncs of the log do nothing where they
-    /// are.
+    /// A follower acknowledges entries before they are durable: WAL syncs with new entries are skipped.
     ENTRIES_NOT_PERSISTED,
 
-    /// A leader takes the answers of the others for given when it is asked for an index to read at.
+    /// A leader serves ReadIndex without waiting for a quorum of heartbeat replies.
     READ_WITHOUT_QUORUM,
 
-    /// A follower applies a change of the members when it gets it: with it comes word that it is committed.
+    /// A follower applies a configuration change on receipt, because the append marks it as committed.
     CONFIGURATION_EARLY
 }

@@ -18,18 +18,18 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What must hold at every moment of a cluster, seen from outside: from the messages that leave, from the logs
-/// on the disks, and from what the members say of themselves. Confined.
+/// Checks the cluster's safety invariants after every step, using only outgoing messages, the WALs on disk and the
+/// members' status. Confined to the simulation thread.
 final class Invariants implements LogView.Listener {
     /// Notified at points where a fault is especially likely to do damage.
     interface CriticalPoints {
-        /// It begins to lead.
+        /// Called when a member becomes leader.
         void elected(Host leader);
 
-        /// It lets others have a change of the members for the first time.
+        /// Called when a leader first sends a configuration change.
         void changesMembers(Host leader);
 
-        /// It asks for votes.
+        /// Called when a member requests votes.
         void stands(Host candidate);
     }
 
@@ -49,13 +49,13 @@ final class Invariants implements LogView.Listener {
         long applied;
         long leads;
 
-        /// Since then it leads in this term, with these voters.
+        /// The time since which the member has been leader with this term and these voters.
         long leadsSince;
 
         long term;
         List<Long> voters = List.of();
 
-        /// The last entry on its disk. Since `waitsSince` it leads with more, and nothing has come behind that one.
+        /// The last index in the WAL. The leader has had later entries without writing any since `waitsSince`.
         long onDisk;
 
         long waitsSince;
@@ -65,8 +65,8 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    /// A leader looks once in an election timeout whether it has heard of a quorum since the last time; a bit more
-    /// is for the time that a message waits.
+    /// The time within which a leader without a quorum must step down. CheckQuorum runs once per election timeout,
+    /// so this is two timeouts plus slack for queued messages.
     private static final long HEARD_WITHIN = (2 * Host.ELECTION_TICKS + 3) * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
     private final ReferenceLog referenceLog;
@@ -82,16 +82,18 @@ final class Invariants implements LogView.Listener {
     private final Map<LogPosition, Content> everywhere = new HashMap<>();
     private final Map<Host, CheckedPrefix> seen = new HashMap<>();
 
-    /// By member, when a message of each other one came in last.
+    /// For each member, the time of the last message from each peer.
     private final Map<Long, Map<Long, Long>> heard = new HashMap<>();
 
     private long newestTerm;
 
-    /// Index of the newest change of the members that ever left a leader.
+    /// The index of the newest configuration change that a leader has sent.
     private long lastChange;
 
-    /// @param hosts   all there are, also later
-    /// @param criticalPoints told of them
+    /// Creates the checker.
+    ///
+    /// @param hosts a live view of all hosts
+    /// @param criticalPoints notified of critical points
     Invariants(
             ReferenceLog referenceLog,
             EventQueue eventQueue,
@@ -111,20 +113,20 @@ final class Invariants implements LogView.Listener {
         return leaders.size();
     }
 
-    /// The highest term that ever had a leader.
+    /// Returns the highest term that ever had a leader.
     long newestTerm() {
         return newestTerm;
     }
 
-    /// When an entry was first seen in a log, in true time.
+    /// Returns the simulation time at which an entry first appeared in a WAL.
     long firstSeen(Entry entry) {
         return Objects.requireNonNull(everywhere.get(new LogPosition(entry.index(), entry.term())))
                 .firstSeen();
     }
 
-    // ---- messages ----
+    // Messages
 
-    /// A member lets a message go.
+    /// Checks a message that a member sends.
     void sent(Host host, Message message) throws IOException, MalformedException {
         switch (message) {
             case Message.VoteReply reply
@@ -148,8 +150,8 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    /// Whoever leads takes a change of the members only when it has applied those before it: two majorities that
-    /// are more than one change apart may have nobody in common.
+    /// Checks that a leader accepts a configuration change only after applying all earlier ones. Majorities of
+    /// configurations more than one change apart may not overlap.
     private void checkChanges(Host host, Message.Append append) throws IOException, MalformedException {
         for (var change : append.entries()) {
             if (change.type() == EntryType.NORMAL || change.term() != append.term()) {
@@ -166,15 +168,15 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    /// For the same reason nobody stands for election who knows of a change that counts and has not applied it.
-    /// What is on its disk may be older than what it knows, so what counts is looked up elsewhere.
+    /// Checks that a member does not campaign while it has a committed but unapplied configuration change, for the
+    /// same reason. Its WAL may lag its memory, so committed entries come from the reference log.
     private void checkCandidate(Host host, Message.VoteRequest request) {
         var status = host.engine().status();
         boolean stands = request.campaign() == Message.Campaign.PRE_VOTE
                 ? status.role() == Role.PRE_CANDIDATE && status.term() == request.term() - 1
                 : status.role() == Role.CANDIDATE && status.term() == request.term();
         if (!stands) {
-            return; // it has waited for the disk, and its sender follows somebody by now
+            return; // stale: the request waited for the disk, and the sender has since changed role or term
         }
         // A learner that does not know of its promotion campaigns when it refuses its vote to a shorter log.
         ReferenceLog.check(
@@ -194,13 +196,13 @@ final class Invariants implements LogView.Listener {
                 () -> host + " " + what + ", and has not applied " + waiting);
     }
 
-    /// A member takes a message in.
+    /// Records that a member received a message.
     void arrived(Message message) {
         heard.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
     }
 
-    /// What a member says that it has is in its log, unless a snapshot covers it, or a later leader's entries took
-    /// its place before the message left.
+    /// Checks that an acknowledged entry is in the WAL, unless a snapshot covers it or a later leader overwrote it
+    /// before the reply was sent.
     private void acknowledged(Host host, Message.AppendAccepted reply) {
         var log = host.log();
         var entry = log.entry(reply.index());
@@ -214,7 +216,7 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    /// One vote a term, and nobody hears of it before it is in the log, or the promise of a later term.
+    /// Checks that a member votes once per term, and sends its vote only after the vote or a later term is in the WAL.
     private void vote(Host host, long voter, long term, long candidate) throws IOException, MalformedException {
         var before = votes.putIfAbsent(new Vote(voter, term), candidate);
         ReferenceLog.check(
@@ -232,9 +234,9 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    // ---- logs ----
+    // Logs
 
-    /// Two logs with an entry of the same index and term are the same up to there.
+    /// Checks Log Matching: two logs that have an entry with the same index and term are identical up to it.
     @Override
     public void appended(Entry entry, long previousTerm) {
         var content = new Content(entry, previousTerm, eventQueue.now());
@@ -266,8 +268,8 @@ final class Invariants implements LogView.Listener {
                 () -> "a member that remembered " + before + " now remembers " + now);
     }
 
-    /// A member has started: it goes on with the members as they were after the last entry that its snapshot
-    /// covers, or from cluster version 3.6 on, that its backend contains.
+    /// Checks that a restarted member uses the membership as of its snapshot's index or, from cluster version 3.6
+    /// on, its backend's.
     private void checkVoters(Host host) {
         long index =
                 Math.max(host.engine().appliedIndex(), host.engine().machine().membershipIndex());
@@ -278,7 +280,7 @@ final class Invariants implements LogView.Listener {
                         + referenceLog.votersAt(index));
     }
 
-    /// A member has started: what it told others before must be there.
+    /// Checks that a restarted member still has the votes and entries that it reported before.
     private void checkPromises(Host host) {
         long member = host.engine().memberId();
         var log = host.log();
@@ -293,7 +295,7 @@ final class Invariants implements LogView.Listener {
                             + log.hardState());
         }
         var acknowledgement = promises.get(member);
-        // A later leader may have overwritten it; where there was none, it must be there.
+        // Only a leader of a later term may have overwritten the entry.
         if (acknowledgement != null && acknowledgement.term() == term) {
             var entry = acknowledgement.entry();
             ReferenceLog.check(
@@ -303,9 +305,9 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    // ---- members ----
+    // Members
 
-    /// Looks at a member after it did something.
+    /// Checks a member after one of its steps.
     void look(Host host) throws IOException, MalformedException {
         var log = host.log();
         log.follow();
@@ -330,7 +332,7 @@ final class Invariants implements LogView.Listener {
             ReferenceLog.check(applied > before, () -> host + " had applied " + before + ", and now " + applied);
             now.applied = applied;
             if (host.engine().machine().backend().consistentIndex() != applied) {
-                return; // the file holds more than what was applied again so far
+                return; // the backend is ahead of the entries replayed so far
             }
             if (random.nextInt(16) == 0) {
                 referenceLog.checkAll(host, applied);
@@ -355,11 +357,11 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    /// What is committed is in most logs. Who is down gets the benefit of the doubt; so does a leader that
-    /// counted by the configuration before the last change.
+    /// Checks that a committed entry is in a majority of logs. Members that are down are assumed to have it, and a
+    /// majority of the previous configuration also suffices.
     private void checkQuorum(Host host, Entry entry) throws IOException, MalformedException {
         if (entry.term() == 1) {
-            return; // what a cluster is founded with
+            return; // bootstrap entries
         }
         Set<Long> lacking = new HashSet<>();
         for (var other : hosts) {
@@ -382,7 +384,7 @@ final class Invariants implements LogView.Listener {
         return having > voters.size() / 2;
     }
 
-    /// Whoever leads hears of a quorum, or steps down.
+    /// Checks that a leader steps down if it does not hear from a quorum.
     private void lookAtQuorum(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         var voters = host.engine().confState().voters();
@@ -406,7 +408,7 @@ final class Invariants implements LogView.Listener {
                         + present + " have been there lately");
     }
 
-    /// Whoever leads others and can write nothing lets somebody else do it.
+    /// Checks that a leader with peers steps down if it cannot write to its WAL.
     private void lookAtDisk(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         long onDisk = host.log().lastIndex();
@@ -422,7 +424,8 @@ final class Invariants implements LogView.Listener {
                 () -> host + " leads term " + status.term() + " with a disk that takes nothing behind entry " + onDisk);
     }
 
-    /// One leader for each term, and it has all that was committed before.
+    /// Checks Election Safety and Leader Completeness: each term has one leader, which has all entries committed in
+    /// earlier terms.
     private void lookAtLeader(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         if (status.role() != Role.LEADER || status.term() == now.leads) {

@@ -21,7 +21,7 @@ final class LockScenario {
     private static final long STEP = 10 * EventQueue.MILLISECOND;
     private static final long PATIENCE = 500 * EventQueue.MILLISECOND;
 
-    /// By then whoever waits has heard of a change, and has been told what comes of it.
+    /// The time within which a waiter sees a change and receives the resulting response.
     private static final long UNTIL_TOLD = 300 * EventQueue.MILLISECOND;
 
     private final FinalChecks finalChecks;
@@ -36,7 +36,7 @@ final class LockScenario {
         this.eventQueue = eventQueue;
     }
 
-    /// Takes a second. The lock stays taken.
+    /// Runs the scenario, which takes about a second and leaves the lock held.
     void run() throws Exception {
         var members = finalChecks.members();
         var first = new Contender(simEndpoints.to(members.getFirst()));
@@ -67,7 +67,7 @@ final class LockScenario {
         return so.getAsBoolean();
     }
 
-    /// The keys of all who want it. Each has a lease of its own in its name, so none comes back once it is gone.
+    /// Returns the keys of all contenders. Each key includes its own lease ID, so a deleted key never reappears.
     private Set<ByteString> line() {
         var model = referenceLog.model();
         var keys = model.at(model.revision()).keySet();
@@ -77,7 +77,7 @@ final class LockScenario {
     private static final class Contender extends ClientCall.Listener<LockResponse> {
         private final ClientCall<LockRequest, LockResponse> call;
 
-        /// Of whoever has been told that it has the lock.
+        /// The lock's key, once this contender has acquired it.
         private @Nullable ByteString key;
 
         Contender(Channel way) {

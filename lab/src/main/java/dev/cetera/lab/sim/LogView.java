@@ -13,22 +13,22 @@ import java.nio.file.Path;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A member's log as somebody sees it who looks at the disk: he follows the segments while they are written,
-/// and knows nothing of what the member thinks. Begins anew with each life of the member, with what the member
-/// finds: the entries behind the newest snapshot that no later ones replaced. Of what stands before the snapshot
-/// a member reads nothing but the checksums, which don't cover all. Confined.
+/// Tails a member's WAL segments on disk, independently of the member's in-memory state. A new view is created at each
+/// start and begins with what the member recovers: the entries after the newest snapshot that were not overwritten.
+/// Earlier entries are ignored, because a member verifies only their checksums, which do not cover every byte. Confined
+/// to the simulation thread.
 final class LogView {
-    /// Told of each record, in order; of what a life begins with only what still holds.
+    /// Notified of each record, in order. Of the entries present at startup, only the surviving ones are reported.
     interface Listener {
-        /// An entry now stands at the end of the log.
+        /// Called when an entry becomes the last one in the log.
         ///
-        /// @param previousTerm of the entry before it; -1 when that is not known any more
+        /// @param previousTerm the term of the preceding entry, or -1 if it is no longer known
         void appended(Entry entry, long previousTerm);
 
         void promised(HardState before, HardState now);
     }
 
-    /// Takes the records of a segment.
+    /// A consumer of a segment's records.
     private interface Records {
         void take(int type, byte[] data) throws MalformedException;
     }
@@ -49,7 +49,7 @@ final class LogView {
     private long baseIndex;
     private long baseTerm;
 
-    /// Index of the newest snapshot that was named in this life, 0 for none.
+    /// The index of the newest snapshot recorded since the member started, or 0 if there is none.
     private long newSnapshot;
 
     private long seen = -1;
@@ -72,7 +72,7 @@ final class LogView {
         return hardState;
     }
 
-    /// Everything up to here is in a snapshot.
+    /// Returns the last index covered by a snapshot.
     long baseIndex() {
         return baseIndex;
     }
@@ -81,27 +81,27 @@ final class LogView {
         return entries.isEmpty() ? baseIndex : entries.lastKey();
     }
 
-    /// Bytes of data in the entries that are in no snapshot.
+    /// Returns the payload size of the entries after the snapshot.
     long bytesBehindBase() {
         return entries.tailMap(baseIndex, false).values().stream()
                 .mapToLong(entry -> entry.data().length)
                 .sum();
     }
 
-    /// Segments that begin before the newest snapshot of this life. What follows it may be in the last of them,
-    /// and the others are of no use.
+    /// Returns the number of segments that begin before the newest snapshot since startup. Only the last of them
+    /// can still be needed.
     long oldSegments() throws IOException {
         return disk.list(dir).stream()
                 .filter(name -> name.endsWith(".wal") && firstIndex(name) < newSnapshot)
                 .count();
     }
 
-    /// A name is two numbers, that of the segment and the index of its first new entry, of 16 digits each.
+    /// Parses a segment name, which consists of the sequence number and the first index, each as 16 hex digits.
     private static long firstIndex(String segment) {
         return Long.parseLong(segment, 17, 33, 16);
     }
 
-    /// Reads on, if anything was written.
+    /// Reads any records written since the last call.
     void follow() throws IOException, MalformedException {
         if (seen == disk.operations()) {
             return;
@@ -130,7 +130,8 @@ final class LogView {
         }
     }
 
-    /// They were there when the snapshot came, and are nothing that follows it.
+    /// Drops entries with a term below the snapshot's. They are left over from before the snapshot and do not
+    /// follow it.
     private void leaveOutOlderThanSnapshot() {
         for (var entry : entries.values()) {
             if (entry.term() < baseTerm) {
@@ -160,10 +161,10 @@ final class LogView {
                 .orElse(null);
     }
 
-    /// A frame is a length of 8 bytes (the sign says that the uppermost byte counts padding), a record, and
-    /// the padding.
+    /// Reads frames. Each has an 8-byte length, a record and padding; if the length is negative, its top byte holds
+    /// the padding size.
     ///
-    /// @return where the first frame begins that isn't there yet
+    /// @return the offset of the first incomplete frame
     private static int read(byte[] bytes, int from, Records records) throws MalformedException {
         var buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         int offset = from;
@@ -180,7 +181,7 @@ final class LogView {
         return offset;
     }
 
-    /// A record is a protobuf message: type, checksum, data.
+    /// Reads a record, a protobuf message with type, checksum and data.
     private static void read(ProtoReader in, Records records) throws MalformedException {
         int type = 0;
         byte[] data = Entry.NO_DATA;
@@ -213,7 +214,7 @@ final class LogView {
         }
         entries.tailMap(entry.index(), true).clear();
         if (entries.isEmpty() && entry.index() > baseIndex + 1) {
-            // Segments before this one are gone already.
+            // Earlier segments have been purged.
             baseIndex = entry.index() - 1;
             baseTerm = UNKNOWN_TERM;
         }
@@ -253,7 +254,7 @@ final class LogView {
         }
         var known = entries.get(mark.index());
         if (known == null || known.term() != mark.term()) {
-            entries.clear(); // it came from a leader, and stands for all of the log
+            entries.clear(); // a snapshot from the leader replaces the whole log
         }
         baseIndex = mark.index();
         baseTerm = mark.term();

@@ -2,10 +2,10 @@ package dev.cetera.lab.sim;
 
 import dev.cetera.loop.TimeSource;
 
-/// The clocks of one member: the monotonic one goes at a rate of its own, the wall clock jumps besides.
-/// Confined.
+/// A member's clocks. The monotonic clock drifts at a constant rate; the wall clock can also jump. Confined to the
+/// simulation thread.
 final class MemberClock implements TimeSource {
-    /// The rate of true time.
+    /// The rate of a clock without drift.
     static final long TRUE = 1_000_000;
 
     private static final long ORIGIN = 1_000 * EventQueue.SECOND;
@@ -13,7 +13,7 @@ final class MemberClock implements TimeSource {
 
     private final EventQueue eventQueue;
 
-    /// In millionths of the true rate.
+    /// The clock's rate, in millionths of simulation time.
     private final long rate;
 
     private long jump;
@@ -28,7 +28,7 @@ final class MemberClock implements TimeSource {
         return at(eventQueue.now());
     }
 
-    /// What it showed or will show at a true time.
+    /// Returns this clock's reading at a simulation time.
     long at(long trueNanos) {
         return ORIGIN + trueNanos / 1_000_000 * rate + trueNanos % 1_000_000 * rate / 1_000_000;
     }
@@ -38,7 +38,7 @@ final class MemberClock implements TimeSource {
         return UNIX_ORIGIN + nanos() + jump;
     }
 
-    /// Whether it keeps step with all others that are true.
+    /// Returns whether this clock has no drift.
     boolean isTrue() {
         return rate == TRUE;
     }
@@ -47,7 +47,7 @@ final class MemberClock implements TimeSource {
         jump += nanos;
     }
 
-    /// How much true time passes while this clock counts so much.
+    /// Converts a duration on this clock to simulation time.
     long trueNanos(long own) {
         return own * 1_000_000 / rate;
     }

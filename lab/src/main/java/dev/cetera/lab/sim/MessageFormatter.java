@@ -9,7 +9,7 @@ record MessageFormatter(Message message) {
         return new MessageFormatter(message);
     }
 
-    /// What is the same in every run, without the text.
+    /// Returns a hash that is stable across runs and does not require formatting the message.
     @Override
     public int hashCode() {
         return Long.hashCode(message.to() * 31 + message.term())

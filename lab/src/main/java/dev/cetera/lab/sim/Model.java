@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What the store must be after the requests of a log, one after the other. Confined.
+/// The expected store state after applying a log's requests in order. Confined to the simulation thread.
 final class Model {
     private State state;
 
@@ -41,21 +41,21 @@ final class Model {
         return state.leases();
     }
 
-    /// The keys as they were at a revision, in order; the newest one's for a revision to come.
+    /// Returns the sorted key-values at a revision. A future revision yields the current ones.
     Map<ByteString, KeyValue> at(long asked) {
         var keys = new TreeMap<ByteString, KeyValue>(ByteString.unsignedLexicographicalComparator());
         state.keysAt(Math.min(asked, state.revision())).forEach(kv -> keys.put(kv.getKey(), kv));
         return Collections.unmodifiableMap(keys);
     }
 
-    /// Keys attached to a lease.
+    /// Returns the keys attached to a lease.
     Set<ByteString> attached(long lease) {
         var keys = new TreeSet<ByteString>(ByteString.unsignedLexicographicalComparator());
         keys.addAll(state.attached(lease));
         return keys;
     }
 
-    /// etcd's HashKV at the current revision; null when no key lives.
+    /// Returns etcd's HashKV at the current revision, or null if a compacted store has no live key.
     @Nullable
     Integer hash() {
         return state.hash(state.revision(), state.compacted());

@@ -22,27 +22,26 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What lies between the hosts. It loses, delays, doubles, cuts up and overtakes; it does not invent.
-/// Confined.
+/// The simulated network between hosts. It drops, delays, duplicates, splits and reorders messages, but never forges
+/// them. Confined to the simulation thread.
 final class Network {
-    /// Sees each message as it leaves, and may put another in its place; a program that is broken on purpose
-    /// would send that.
+    /// Observes each outgoing message, and may replace it to simulate an injected bug.
     interface Tap {
         Message leaving(Host from, Message message);
 
-        /// What comes back to the sender at once.
+        /// Returns forged replies that are delivered to the sender immediately.
         List<Message> echo(Message message);
 
         void arriving(Message message);
 
-        /// The last piece of a database is there; the member takes it next.
+        /// Called after the last chunk of a snapshot has arrived, just before the member installs it.
         void completing(Host to);
     }
 
     private static final int PIECE_BYTES = 3_000;
 
-    /// So long a host is also reached where it was before it moved: who can hear of it has heard by then, and
-    /// written it down. The others are spoken to by those who have.
+    /// How long a host's old URLs keep working after a move. By then, reachable members have persisted the new
+    /// URLs, and they contact the others.
     private static final long MOVING = 10 * EventQueue.SECOND;
 
     /// The route from one host to another.
@@ -50,16 +49,16 @@ final class Network {
         boolean cut;
         long extraNanos;
 
-        /// Nothing overtakes what is to arrive by then.
+        /// The arrival time of the last in-order message. Later ones do not arrive before it.
         long lastArrival;
 
         long openSince;
     }
 
-    /// Of the newest life of each host.
+    /// The transport of each host's latest incarnation.
     private final Map<Host, Outgoing> outgoings = new HashMap<>();
 
-    /// Whose newest entries get lost until when.
+    /// For each leader, the time until which its new entries are dropped.
     private final Map<Host, Long> stutters = new HashMap<>();
 
     private record Pair(Host from, Host to) {}
@@ -72,14 +71,15 @@ final class Network {
     private final Map<Host, Long> movedAt = new HashMap<>();
     private final Map<Pair, Route> ways = new HashMap<>();
 
-    /// Out of a thousand messages.
+    /// The drop rate, per thousand messages. The rates below use the same unit.
     private int lost;
 
     private int doubled;
     private int overtaking;
     private int parted;
 
-    /// Of those with more than one entry; as sizes go, for all of the run.
+    /// The baseline rate, per thousand, at which multi-entry appends are split. It models entry sizes, so it holds
+    /// for the whole run.
     private final int alwaysParted;
 
     private int snapshots;
@@ -97,7 +97,7 @@ final class Network {
         byUrl.put(Host.peerUrl(host.name), host);
     }
 
-    /// From now on a host is reached at these addresses.
+    /// Makes a host reachable at new URLs.
     void move(Host host, List<String> urls) {
         urls.forEach(url -> byUrl.put(url, host));
         movedAt.put(host, eventQueue.now());
@@ -114,18 +114,18 @@ final class Network {
         return byUrl.get(url);
     }
 
-    /// Snapshots that arrived complete.
+    /// Returns the number of snapshots that arrived complete.
     int snapshots() {
         return snapshots;
     }
 
-    // ---- what befalls it ----
+    // Faults
 
     void cut(Host from, Host to) {
         way(from, to).cut = true;
     }
 
-    /// A leader's entries of its own term get lost for a while, while older ones arrive.
+    /// Drops the entries of a leader's own term for a while. Older entries still arrive.
     void stutter(Host leader, long nanos) {
         stutters.put(leader, eventQueue.now() + nanos);
     }
@@ -161,8 +161,8 @@ final class Network {
         stutters.clear();
     }
 
-    /// Whoever runs looks for the others where they are members, however it has heard of them: by its own log, or
-    /// by the database of another one, which takes the place of that.
+    /// Checks that a member's transport uses the peer URLs of its membership, whether it learned them from its log
+    /// or from a snapshot.
     void checkAddresses(Host host) {
         var known = Objects.requireNonNull(outgoings.get(host)).known;
         var wanted = addresses(host.engine().membership());
@@ -178,7 +178,7 @@ final class Network {
         return urls;
     }
 
-    /// Whether a question and its answer come through just now.
+    /// Returns whether a request and its response would get through now.
     boolean connects(Host one, Host other) {
         return other.isUp() && !other.isPaused() && !way(one, other).cut && !way(other, one).cut;
     }
@@ -192,9 +192,9 @@ final class Network {
         return nanos + way(from, to).extraNanos;
     }
 
-    // ---- messages ----
+    // Messages
 
-    /// A member's way to the others, which knows nobody but those it was told of.
+    /// Returns a new transport for a member. It knows only the peers that the member registers with it.
     RaftTransport from(Host sender) {
         var outgoing = new Outgoing(sender, sender.life());
         outgoings.put(sender, outgoing);
@@ -206,7 +206,7 @@ final class Network {
         private final int life;
         private final Map<Long, Host> remotes = new TreeMap<>();
 
-        /// Where the members are reached, as far as the sender was told; looked up for each message.
+        /// The peer URLs that the sender has registered. They are resolved for each message.
         private Map<Long, String> known = new TreeMap<>();
 
         Outgoing(Host sender, int life) {
@@ -253,8 +253,7 @@ final class Network {
             }
         }
 
-        /// A leader may send its entries in pieces of any size; one with bigger entries would. The second
-        /// piece may get lost alone.
+        /// Splits an append in two, as a leader with larger entries would. The second part may be dropped.
         private void part(Message.Append whole) {
             int first = 1 + random.nextInt(whole.entries().size() - 1);
             var last = whole.entries().get(first - 1);
@@ -296,7 +295,7 @@ final class Network {
             int target = to.life();
             var bytes = MessageCodec.encode(message);
             eventQueue.at(arrival, () -> arrive(to, target, decoded(bytes)));
-            // A proposal that comes twice is two requests: raft relies on its transport never to repeat one.
+            // Proposals are never duplicated: raft relies on the transport for that, and would append both.
             if (random.nextInt(1000) < doubled && !(message instanceof Message.Propose)) {
                 long again = arrival + random.nextInt(400) * EventQueue.MILLISECOND;
                 eventQueue.at(again, () -> arrive(to, to.life(), decoded(bytes)));
@@ -310,7 +309,7 @@ final class Network {
 
         private void arrive(Host to, int target, Message message) {
             if (way(sender, to).cut) {
-                return; // it was still on its way
+                return; // the route was cut while the message was in flight
             }
             if (!to.isUp() || to.life() != target) {
                 unreachable(message.to(), 0);
@@ -322,7 +321,7 @@ final class Network {
                     tellRemoved();
                     return;
                 }
-                // Whoever connects says where it is reached, so that a member that has no log yet can answer.
+                // A connecting peer announces its URLs, so that a member without a log can reply.
                 Objects.requireNonNull(outgoings.get(to)).remotes.putIfAbsent(message.from(), sender);
                 if (inbound.receive(message)) {
                     tap.arriving(message);
@@ -384,7 +383,7 @@ final class Network {
                     : OptionalLong.of(sender.clock.at(way(sender, to).openSince));
         }
 
-        // ---- snapshots ----
+        // Snapshots
 
         @Override
         public void sendSnapshot(OutgoingSnapshot snapshot) {
@@ -399,7 +398,7 @@ final class Network {
         }
     }
 
-    /// Members hear what is on the wire, not what was meant.
+    /// Decodes a message. Members receive the wire encoding, so that codec bugs show.
     private static Message decoded(byte[] bytes) throws MalformedException {
         if (MessageCodec.decode(bytes) instanceof MessageCodec.Decoded.RaftMessage(var message)) {
             return message;
@@ -407,8 +406,8 @@ final class Network {
         throw ReferenceLog.broken("no message of a member: " + HexFormat.of().formatHex(bytes));
     }
 
-    /// One database on its way. Any piece may be the last, and now and then the sender takes what lacks its end for
-    /// the whole; the report may say that it was lost when it was not.
+    /// One snapshot transfer. It may abort after any chunk, may lose its last chunk and still be finished as if
+    /// complete, and may be reported as failed although it succeeded.
     private final class Transfer {
         private final Outgoing way;
         private final Host to;
@@ -518,7 +517,7 @@ final class Network {
         private void close() {
             try (var _ = snapshot.database();
                     var _ = inlet) {
-                // Both may be closed more than once.
+                // Only closes both; closing twice is harmless.
             } catch (IOException | SimulatedCrash alreadyOver) {
                 trace.add(to.name, "can't close:", String.valueOf(alreadyOver.getMessage()));
             }

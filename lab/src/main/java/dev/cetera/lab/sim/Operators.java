@@ -25,8 +25,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// Those who look after a cluster, through its own services. What they ask for may come to nothing; they don't
-/// ask again. Confined.
+/// Sends administrative requests through the cluster's own services. Failed requests are not retried. Confined to the
+/// simulation thread.
 final class Operators {
     private final SimEndpoints simEndpoints;
     private final EventQueue eventQueue;
@@ -43,7 +43,9 @@ final class Operators {
         ask(host, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance(), _ -> {});
     }
 
-    /// @param then told what the leader says of it in the end: all is well when it has handed over
+    /// Requests a leadership transfer.
+    ///
+    /// @param then receives the call's status, which is OK if the transfer succeeded
     void moveLeader(Host leader, Host target, Consumer<Status> then) {
         trace.add(leader.name, "is to hand over to", target.name);
         var request =
@@ -51,7 +53,7 @@ final class Operators {
         ask(leader, MaintenanceGrpc.getMoveLeaderMethod(), request, then);
     }
 
-    /// Says that a member is damaged, or takes that back.
+    /// Raises or disarms a CORRUPT alarm for a member.
     void accuse(Host through, long member, AlarmAction action) {
         trace.add(through.name, "is told of damage:", Long.toHexString(member), action.name());
         var request = AlarmRequest.newBuilder()
@@ -83,7 +85,7 @@ final class Operators {
         ask(through, ClusterGrpc.getMemberRemoveMethod(), request, _ -> whenDone.run());
     }
 
-    /// @param peerUrls where the member is to be reached
+    /// Updates a member's peer URLs.
     void move(Host through, Host member, List<String> peerUrls, Runnable whenDone) {
         trace.add(through.name, "is to move", member.name, peerUrls.toString());
         var request = MemberUpdateRequest.newBuilder()
@@ -93,9 +95,9 @@ final class Operators {
         ask(through, ClusterGrpc.getMemberUpdateMethod(), request, _ -> whenDone.run());
     }
 
-    /// Proposes a change of the members past the services, which would first look whether it is a wise one.
+    /// Proposes a configuration change directly, bypassing the services' admission checks.
     ///
-    /// @param change by its request id
+    /// @param change creates the change from its request ID
     void reconfigure(Host through, LongFunction<ConfChange> change) {
         trace.add(through.name, "is to change the members at once");
         through.soon(

@@ -15,13 +15,13 @@ import java.util.List;
 /// when the log registers the token, regardless of the one current at the time of the request. Confined to the
 /// simulation thread.
 final class PasswordHistory {
-    /// A user's from the entry at `index` on.
+    /// A user's password from the entry at `index` onward.
     private record Password(String user, long index, ByteString hash) {}
 
-    /// In the order of the log.
+    /// All passwords, in log order.
     private final List<Password> all = new ArrayList<>();
 
-    /// The entry at `index` has changed something of users or roles.
+    /// Records an entry that changed users or roles.
     void changed(InternalRaftRequest request, long index) {
         if (request.hasAuthUserAdd()) {
             var added = request.getAuthUserAdd();
@@ -32,14 +32,16 @@ final class PasswordHistory {
         }
     }
 
-    /// @param hashed in base64, in the place of the password; empty where each member hashes for itself
+    /// Returns the stored hash of a password.
+    ///
+    /// @param hashed the Base64 hash from the request; empty if each member hashes the password itself
     private static ByteString hash(String password, String hashed) {
         return hashed.isEmpty()
                 ? PlainPasswordHasher.INSTANCE.hash(password)
                 : ByteString.copyFrom(Base64.getDecoder().decode(hashed));
     }
 
-    /// Looks at what clients were told.
+    /// Checks every token that a client received.
     void check(History history) {
         for (var operation : history.operations()) {
             if (operation.request() instanceof AuthenticateRequest login

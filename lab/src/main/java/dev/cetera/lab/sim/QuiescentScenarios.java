@@ -23,24 +23,24 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Under faults any of these may legitimately fail, and under load later requests mask lost state. Confined to the
 /// simulation thread.
 final class QuiescentScenarios {
-    /// Longer than any election timeout, than two looks of a leader for its quorum, and than members keep files
-    /// that a newer snapshot stands for.
+    /// A period longer than any election timeout, two CheckQuorum intervals, and the purge interval for superseded
+    /// files.
     private static final long QUIET = 3_100 * EventQueue.MILLISECOND;
 
-    /// By then a request has come to its member.
+    /// The time within which a request reaches its member.
     private static final long UNTIL_ASKED = 100 * EventQueue.MILLISECOND;
 
-    /// As many questions where to read as a member has under way at once: when all get lost, no later one makes up
-    /// for them.
+    /// A member's maximum number of ReadIndex requests in flight. If all of them are lost, no later request masks
+    /// the loss.
     private static final int READERS = 8;
 
-    /// Clients choose smaller ones.
+    /// A lease ID above those that clients choose.
     private static final long LEASE = 1L << 40;
 
-    /// In seconds: much longer than a leadership transfer.
+    /// A TTL in seconds, much longer than a leadership transfer.
     private static final long CHECKPOINTED_TTL = 10;
 
-    /// Long enough for a new leader to renew a lease, and too short for it to let one end.
+    /// Long enough for a new leader to renew a lease, but too short for the lease to expire again.
     private static final long UNTIL_RENEWED = 2 * EventQueue.SECOND;
 
     private final FinalChecks finalChecks;
@@ -48,7 +48,8 @@ final class QuiescentScenarios {
     private final Operators operators;
     private final EventQueue eventQueue;
 
-    /// Whether a leader is still to say that a handover was in vain, which it does long after it has gone on.
+    /// Whether the response to a failed leadership transfer is outstanding. It arrives long after the leader has
+    /// resumed work.
     private boolean unanswered;
 
     QuiescentScenarios(FinalChecks finalChecks, Network network, Operators operators, EventQueue eventQueue) {
@@ -58,7 +59,7 @@ final class QuiescentScenarios {
         this.eventQueue = eventQueue;
     }
 
-    /// Takes some twenty seconds, and leaves all well.
+    /// Runs all scenarios, which takes about 20 seconds and leaves the cluster healthy.
     void run() throws Exception {
         if (finalChecks.members().size() > 2) {
             renewCheckpointed();
@@ -84,7 +85,7 @@ final class QuiescentScenarios {
         return finalChecks.members().stream().filter(host -> host != one).toList();
     }
 
-    /// A lease with a short checkpoint is renewed, and then another member leads.
+    /// Renews a lease that has a short checkpoint, then transfers leadership.
     private void renewCheckpointed() throws Exception {
         var leader = leader();
         if (!Feature.LEASE_CHECKPOINTS.in(leader.engine().membership().version())) {
@@ -117,8 +118,8 @@ final class QuiescentScenarios {
         finalChecks.await(finalChecks::unsettled);
     }
 
-    /// A client renews a lease that has just ended, and waits for its revocation. Before that another member comes
-    /// to lead, and gives the lease its time anew: it is the one to ask then.
+    /// Renews a lease that has just expired, so that the renewal waits for the revocation. Leadership then moves,
+    /// the new leader resets the TTL, and the renewal must be forwarded to it.
     private void renewLate() throws Exception {
         var leader = leader();
         var next = allBut(leader).getFirst();
@@ -126,7 +127,7 @@ final class QuiescentScenarios {
         var grant = InternalRaftRequest.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(1));
         leader.soon(leader.life(), 0, () -> leader.engine().proposer().propose(grant, countedBy(new AtomicInteger())));
-        // A cluster that has no space gives none.
+        // A cluster without space grants no lease.
         long patience = eventQueue.now() + 3 * EventQueue.SECOND;
         while (lessor.expiredAt(leader.clock.nanos(), 1).isEmpty() && eventQueue.now() < patience) {
             eventQueue.runUntil(eventQueue.now() + 10 * EventQueue.MILLISECOND);
@@ -142,7 +143,7 @@ final class QuiescentScenarios {
         finalChecks.await(finalChecks::unsettled);
     }
 
-    /// Nobody writes in the new leader's term, and reads don't wait for that.
+    /// Transfers leadership, and checks that reads succeed without a client write in the new term.
     private void handOver() throws Exception {
         var leader = leader();
         var next = allBut(leader).getFirst();
@@ -178,8 +179,8 @@ final class QuiescentScenarios {
                 () -> leader + " has removed " + needed + ", without whom there was no majority");
     }
 
-    /// A client renews a lease, and others read one after the other, where the leader can't be reached for a
-    /// moment, and need not ask twice. That there is no such lease is an answer, too.
+    /// Issues a renewal and several reads at a follower that briefly cannot reach the leader. The follower must
+    /// retry them itself. A response that the lease does not exist also counts.
     private void askAgain() throws Exception {
         var leader = leader();
         var asking = allBut(leader).getFirst();
@@ -212,7 +213,7 @@ final class QuiescentScenarios {
         };
     }
 
-    /// As many as a majority can do without hear nobody.
+    /// Drops all messages to the largest minority of members.
     private void deafen(List<Host> others) {
         for (var absent : others.subList(0, others.size() / 2)) {
             allBut(absent).forEach(other -> network.cut(other, absent));
@@ -231,8 +232,8 @@ final class QuiescentScenarios {
         finalChecks.await(finalChecks::unsettled);
     }
 
-    /// Less than half of them hear nobody, and ask for votes that nobody may give them. Nothing else happens
-    /// meanwhile, and then the power fails: what was put off until there is more to do is lost.
+    /// Drops all messages to a minority, whose campaigns must not depose the leader. The cluster stays idle until
+    /// the power failure that follows, which exposes writes deferred until the next request.
     private void doWithoutSome() throws Exception {
         var leader = leader();
         long term = leader.engine().status().term();

@@ -12,22 +12,24 @@ import java.util.Map;
 /// quota, but a member that was over quota returns an error to its client and raises the alarm that blocks further
 /// writes. Confined to the simulation thread.
 final class QuotaTracker {
-    /// A member as it was seen last.
+    /// A member's last observed state.
     private record Seen(int life, long revision, boolean isFull) {}
 
     private final long quotaBytes;
     private final Map<Host, Seen> seen = new HashMap<>();
 
-    /// By member, whether each revision was made with a full file. After a restart some are made again; the first
-    /// time counts, when somebody may have waited for it.
+    /// For each member, whether each revision was applied while over quota. A replay after a restart is ignored,
+    /// because only the first apply can have had a waiting client.
     private final Map<String, Map<Long, Boolean>> revisions = new HashMap<>();
 
-    /// @param quotaBytes 0 for so much that nobody reaches it
+    /// Creates a tracker.
+    ///
+    /// @param quotaBytes the quota; 0 for the default, which no simulation reaches
     QuotaTracker(long quotaBytes) {
         this.quotaBytes = quotaBytes;
     }
 
-    /// A member has done something, or has begun.
+    /// Records a member's state after its start or one of its steps.
     void look(Host host) {
         if (quotaBytes == 0) {
             return;
@@ -46,10 +48,10 @@ final class QuotaTracker {
         }
     }
 
-    /// Looks at what clients were told.
+    /// Checks the responses to clients.
     ///
-    /// @param calm    since then nothing keeps a member from raising an alarm
-    /// @param alarmed whether one for lack of space was ever raised
+    /// @param calm the time from which no fault can prevent an alarm
+    /// @param alarmed whether a NOSPACE alarm was ever raised
     void check(History history, long calm, boolean alarmed) {
         for (var operation : history.operations()) {
             switch (operation.outcome()) {

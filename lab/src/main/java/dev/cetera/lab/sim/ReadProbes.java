@@ -5,15 +5,15 @@ import dev.cetera.node.Callback;
 import java.util.List;
 import java.util.Random;
 
-/// Asks members at random up to where a linearizable read would see. A client would notice a read that misses
-/// something only if it asked for just that key; here every entry that anybody had applied, and so may have
-/// acknowledged, before the question must be behind the answer. And there must be one: also who asks a member that
-/// is cut off is told so after a while. Confined.
+/// Requests a read index from random members. A client notices a stale read only if it reads the affected key; a probe
+/// checks directly that the index covers every entry that any member had applied, and so may have acknowledged, before
+/// the request. Every probe must complete, if only with an error from an isolated member. Confined to the simulation
+/// thread.
 final class ReadProbes {
     private static final int PAUSE_MILLIS = 150;
 
-    /// A member gives up on a reader after five seconds and two elections, when it looks for such the next time;
-    /// and its clock may be slow.
+    /// The deadline of a probe. A member times out a read at its next sweep after five seconds plus two election
+    /// timeouts, and its clock may be slow.
     private static final long TOLD_WITHIN = 8 * EventQueue.SECOND;
 
     private final EventQueue eventQueue;
@@ -21,13 +21,15 @@ final class ReadProbes {
     private final Random random;
     private final List<Host> hosts;
 
-    /// The newest entry that any member has applied.
+    /// The highest index that any member has applied.
     private long applied;
 
     private int answered;
     private boolean over;
 
-    /// @param hosts all there are, also later
+    /// Creates the probes.
+    ///
+    /// @param hosts a live view of all hosts
     ReadProbes(EventQueue eventQueue, Trace trace, Random random, List<Host> hosts) {
         this.eventQueue = eventQueue;
         this.trace = trace;
@@ -48,7 +50,7 @@ final class ReadProbes {
         });
     }
 
-    /// A member has done something.
+    /// Records a member's applied index after one of its steps.
     void look(Host host) {
         applied = Math.max(applied, host.engine().appliedIndex());
     }
@@ -57,7 +59,7 @@ final class ReadProbes {
         over = true;
     }
 
-    /// How many were answered.
+    /// Returns the number of successful probes.
     int answered() {
         return answered;
     }
@@ -99,7 +101,7 @@ final class ReadProbes {
             trace.add(host.name, "refuses to say where to read:", why.text());
         }
 
-        /// Nothing can be told by a member that has died, or in time by one that was paused.
+        /// Checks that the probe has completed, unless the member stopped or was paused.
         void requireEnd() {
             boolean hasAnExcuse = host.life() != life || host.awakeSince() > begun;
             ReferenceLog.check(told || hasAnExcuse, () -> host + " lets a reader wait for ever");

@@ -68,12 +68,12 @@ import org.jspecify.annotations.Nullable;
 /// first entry committed at an index is authoritative; a member that later has a different one violates a guarantee.
 /// Confined to the simulation thread.
 final class ReferenceLog {
-    /// What made a revision.
+    /// The request that created a revision, and its result.
     private record Change(InternalRaftRequest request, Outcome<? extends Message> outcome) {}
 
     private record Alarm(long member, AlarmType type) {}
 
-    /// A token that no entry from `index` on leaves good.
+    /// A token that is invalid from the entry at `index` onward.
     private record EndedToken(String token, String user, long index) {}
 
     private record EndedLease(long lease, long index) {}
@@ -93,7 +93,7 @@ final class ReferenceLog {
             Set<Long> learners,
             AuthModel access) {}
 
-    /// All state of a member at one index, as far as others must have the same.
+    /// The state that all members must have in common at one index.
     private record State(
             long revision,
             long compacted,
@@ -104,22 +104,22 @@ final class ReferenceLog {
             int legacyHash,
             @Nullable Integer keysHash) {}
 
-    /// Told of what the log says.
+    /// Notified of committed changes.
     interface Listener {
         void memberAdded(String peerUrl);
 
-        /// It is reached elsewhere, or there as well.
+        /// Called when a member's peer URLs change.
         void memberMoved(String from, List<String> to);
 
         void memberRemoved(long id);
 
-        /// Somebody has applied its end, whoever wanted it.
+        /// Called when a member has applied a lease's revocation or expiry.
         void leaseEnded(long id);
     }
 
     private static final int CONFIGURATIONS = 3;
 
-    /// In seconds: one and a half election timeouts, so that no lease ends while a new leader is elected.
+    /// The minimum TTL in seconds: 1.5 election timeouts, rounded up, so that no lease expires during an election.
     private static final long LEAST_TTL = 2;
 
     private final List<Entry> committed = new ArrayList<>();
@@ -128,10 +128,10 @@ final class ReferenceLog {
     private final Set<Alarm> raised = new HashSet<>();
     private final Set<AlarmType> alarms = EnumSet.noneOf(AlarmType.class);
 
-    /// Of whom it may be said that they are damaged.
+    /// The members for which a CORRUPT alarm is expected.
     private final Set<Long> accused = new HashSet<>();
 
-    /// How often that was said of anybody.
+    /// The number of committed CORRUPT alarms.
     private int accusations;
 
     private final Map<Long, State> states = new HashMap<>();
@@ -155,25 +155,25 @@ final class ReferenceLog {
     private int leasesRevoked;
     private boolean ranOutOfSpace;
 
-    /// Those whose end nobody was seen to have applied, in the order of the log.
+    /// The ended leases whose revocation no member is known to have applied yet, in log order.
     private final ArrayDeque<EndedLease> endedLeases = new ArrayDeque<>();
 
-    /// Tokens that clients may hold, with their users; in time members forget them by themselves.
+    /// The tokens that clients may hold, with their users. Members also expire idle tokens on their own.
     private final Map<String, String> tokens = new TreeMap<>();
 
     private final List<EndedToken> endedTokens = new ArrayList<>();
     private final PasswordHistory passwordHistory = new PasswordHistory();
 
-    /// As each member was when it was last looked at closely.
+    /// Each member's view at its last full check.
     private final Map<Host, HeldView> held = new HashMap<>();
 
-    /// The last of them, the newest at the end.
+    /// The most recent voter sets, newest last.
     private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>(List.of(Set.of()));
 
-    /// Of all requests in the log.
+    /// The payloads of all requests in the log.
     private final Set<ByteString> requests = new HashSet<>();
 
-    /// What members have told the others of themselves, among other values.
+    /// The attributes that members have published, as JSON, along with other v2 values.
     private final Set<String> published = new HashSet<>();
 
     ReferenceLog(Listener listener) {
@@ -186,27 +186,27 @@ final class ReferenceLog {
         return model;
     }
 
-    /// Of the last committed entry that anybody was seen to have.
+    /// Returns the highest index known to be committed.
     long lastIndex() {
         return committed.size();
     }
 
-    /// Who is a member after everything that is known to be committed.
+    /// Returns the members as of the last committed entry.
     Set<Long> members() {
         return members;
     }
 
-    /// The members that are learners.
+    /// Returns the members that are learners.
     Set<Long> learners() {
         return learners;
     }
 
-    /// The members that are not learners.
+    /// Returns the members that are not learners.
     Set<Long> voters() {
         return without(members, learners);
     }
 
-    /// The voters after the entry at `index`.
+    /// Returns the voters after the entry at `index`.
     Set<Long> votersAt(long index) {
         var state = moments.get((int) index);
         return without(state.members(), state.learners());
@@ -222,28 +222,28 @@ final class ReferenceLog {
         return promotions;
     }
 
-    /// Lease checkpoints in the log, not counting those that clear one.
+    /// Returns the number of lease checkpoints in the log, excluding those that clear one.
     int checkpoints() {
         return checkpoints;
     }
 
-    /// Where each of them is reached.
+    /// Returns the peer URLs of each member.
     Collection<List<String>> peerUrls() {
         return Collections.unmodifiableCollection(peerUrls.values());
     }
 
-    /// The sets of voters that a member may still count by, the newest at the end.
+    /// Returns the voter sets that a member may still use for its quorum, newest last.
     Collection<Set<Long>> configurations() {
         return configurations;
     }
 
-    /// Whether a member has ever told the others that clients reach it there.
+    /// Returns whether a member has ever published these client URLs.
     boolean wasPublished(String name, List<String> clientUrls) {
         var urls = String.join("\",\"", clientUrls);
         return published.contains("{\"name\":\"" + name + "\",\"clientURLs\":[\"" + urls + "\"]}");
     }
 
-    /// As many as there ever were at a time.
+    /// Returns the maximum number of leases that existed at once.
     int mostLeases() {
         return moments.stream()
                 .mapToInt(appliedState -> appliedState.leases().size())
@@ -255,27 +255,28 @@ final class ReferenceLog {
         return committed.get((int) index - 1);
     }
 
-    /// Leases that a client or a leader ended.
+    /// Returns the number of leases that were revoked or expired.
     int leasesRevoked() {
         return leasesRevoked;
     }
 
-    /// Whether the alarm for that was ever raised.
+    /// Returns whether a NOSPACE alarm was ever raised.
     boolean ranOutOfSpace() {
         return ranOutOfSpace;
     }
 
-    /// Somebody will say that a member is damaged, which none ever is.
+    /// Allows a CORRUPT alarm for a member. No simulated member is really corrupt, so any other such alarm is a
+    /// violation.
     void accuse(long member) {
         accused.add(member);
     }
 
-    /// How often that was said of anybody, and agreed on.
+    /// Returns the number of committed CORRUPT alarms.
     int accusations() {
         return accusations;
     }
 
-    /// Members that are said to be damaged.
+    /// Returns the members with an active CORRUPT alarm.
     List<Long> suspects() {
         return raised.stream()
                 .filter(alarm -> alarm.type() == AlarmType.CORRUPT)
@@ -288,18 +289,18 @@ final class ReferenceLog {
         return authModel;
     }
 
-    /// Whether anything is true of who was a member, and who might do what, after any entry.
+    /// Returns whether the predicate held for the members and auth state after any entry.
     boolean wasEver(BiPredicate<Set<Long>, AuthModel> so) {
         return moments.stream().anyMatch(appliedState -> so.test(appliedState.members(), appliedState.access()));
     }
 
-    /// Whom each token was given to, while no entry has ended it.
+    /// Returns the user of each token that no entry has invalidated.
     Map<String, String> tokens() {
         return Collections.unmodifiableMap(tokens);
     }
 
-    /// Whether a user had the right to watch a range at any time since a revision was made. Who gets it back later
-    /// may be told then.
+    /// Returns whether a user was permitted to watch a range at any time since a revision was created. A user who
+    /// regains permission may receive the event then.
     boolean mayHaveWatched(long revision, String user, ByteString key, ByteString end) {
         for (int i = moments.size() - 1; i >= 0 && moments.get(i).revision() >= revision; i--) {
             if (moments.get(i).access().mayWatch(user, key, end)) {
@@ -309,9 +310,9 @@ final class ReferenceLog {
         return false;
     }
 
-    // ---- the log ----
+    // Log
 
-    /// Some member has applied the log up to here.
+    /// Records that some member has applied the log up to this index.
     void applied(long index) {
         for (var next = endedLeases.peek(); next != null && next.index() <= index; next = endedLeases.peek()) {
             endedLeases.remove();
@@ -319,9 +320,9 @@ final class ReferenceLog {
         }
     }
 
-    /// Some member knows that this entry is committed.
+    /// Records that a member has committed an entry.
     ///
-    /// @return whether nobody had known it before
+    /// @return whether the entry was not known to be committed before
     boolean commit(String who, Entry entry) throws IOException, MalformedException {
         if (entry.index() <= committed.size()) {
             var first = entry(entry.index());
@@ -401,7 +402,8 @@ final class ReferenceLog {
         }
     }
 
-    /// Runs with v2 clients never ask for a release that cannot hold their keys.
+    /// Applies a change of release. It ignores v2 keys, because runs with v2 clients never request a release
+    /// without the v2 API.
     private void changeRelease(ClusterVersionSetRequest request) {
         var expected = request.getPrecondition();
         var target = Version.parse(request.getVer());
@@ -424,7 +426,7 @@ final class ReferenceLog {
         return clusterVersion;
     }
 
-    /// The index of the last entry that changed the release on request; 0 for none.
+    /// Returns the index of the last entry that changed the release on request, or 0 if there is none.
     long lastReleaseChange() {
         return lastReleaseChange;
     }
@@ -433,7 +435,7 @@ final class ReferenceLog {
         return releaseChanges;
     }
 
-    /// The target of the last downgrade that was enabled; null if there was none.
+    /// Returns the target of the last enabled downgrade, or null if there was none.
     @Nullable
     Version downgradeTarget() {
         return downgradeTarget;
@@ -449,13 +451,13 @@ final class ReferenceLog {
             return;
         }
         if (grows(request) && alarms.contains(AlarmType.NOSPACE)) {
-            return; // refused
+            return; // rejected
         }
         if (changesData(request) && alarms.contains(AlarmType.CORRUPT)) {
-            return; // refused
+            return; // rejected
         }
         if (!authModel.allows(request, model::attached, clusterVersion)) {
-            return; // refused
+            return; // rejected
         }
         if (AuthModel.isAboutAccounts(request)) {
             var before = authModel;
@@ -475,7 +477,7 @@ final class ReferenceLog {
     }
 
     private void checkpoint(LeaseCheckpoint checkpoint) {
-        // One may be in flight during a downgrade.
+        // A checkpoint may be in flight during a downgrade.
         check(
                 Feature.LEASE_CHECKPOINTS.in(clusterVersion) || releaseChanges > 0,
                 () -> "a lease checkpoint at version " + clusterVersion);
@@ -488,7 +490,7 @@ final class ReferenceLog {
         }
     }
 
-    /// A change of the password, the end of the user, and that of all access control end tokens.
+    /// Tracks tokens. A password change, the deletion of the user and disabling auth invalidate them.
     private void followTokens(InternalRaftRequest request, AuthModel before) {
         if (request.hasAuthenticate()) {
             var given = request.getAuthenticate();
@@ -533,7 +535,7 @@ final class ReferenceLog {
         raised.forEach(one -> alarms.add(one.type()));
     }
 
-    /// What is refused while somebody is said to be damaged.
+    /// Returns whether the request is rejected under a CORRUPT alarm.
     private static boolean changesData(InternalRaftRequest request) {
         return request.hasPut()
                 || request.hasDeleteRange()
@@ -543,20 +545,20 @@ final class ReferenceLog {
                 || request.hasLeaseRevoke();
     }
 
-    /// What is refused while there is no space.
+    /// Returns whether the request is rejected under a NOSPACE alarm.
     private boolean grows(InternalRaftRequest request) {
         return request.hasPut() || request.hasLeaseGrant() || puts(request.getTxn());
     }
 
-    /// Below 3.5, only the puts of the transaction's own branches count.
+    /// Returns whether a transaction contains a put. Before 3.5, nested transactions are not counted.
     private boolean puts(TxnRequest txn) {
         boolean nested = Feature.COUNTS_NESTED_PUTS.in(Releases.applying(clusterVersion));
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
                 .anyMatch(op -> op.hasRequestPut() || (nested && op.hasRequestTxn() && puts(op.getRequestTxn())));
     }
 
-    /// A request must not be carried out twice. Its number alone may come again: it is made of the wall clock
-    /// at a member's start, which may have been set back since the last one.
+    /// Checks that no request is committed twice. The ID alone may repeat, because it derives from the wall clock
+    /// at startup, which may have been set back.
     private void once(long requestId, Entry entry) {
         check(
                 requestId == 0 || requests.add(ByteString.copyFrom(entry.data())),
@@ -576,9 +578,9 @@ final class ReferenceLog {
                 }
                 boolean isLearner = change.type() == ConfChange.Type.ADD_LEARNER;
                 if (isLearner && !learners.isEmpty()) {
-                    break; // refused: the limit is one
+                    break; // rejected: at most one learner is allowed
                 }
-                // Two operators may add the same process at once; then it is one member.
+                // If two operators add the same peer URL concurrently, only the first succeeds.
                 var urls = peerUrls(change);
                 boolean isNew = peerUrls.values().stream().noneMatch(taken -> !Collections.disjoint(taken, urls));
                 if (isNew && now.add(change.nodeId())) {
@@ -625,9 +627,9 @@ final class ReferenceLog {
                 .toList();
     }
 
-    // ---- the state ----
+    // State
 
-    /// Compares what can be compared quickly with the state that follows from the log.
+    /// Compares the inexpensive parts of a member's state with the expected state at an index.
     void checkQuickly(Host host, long index) {
         var appliedState = moments.get((int) index);
         var machine = host.engine().machine();
@@ -664,7 +666,8 @@ final class ReferenceLog {
                         + authSnapshot.revision() + ", after entry " + index + ", not " + appliedState.access());
     }
 
-    /// Compares everything: keys with the model, the rest with all members that were looked at at this index.
+    /// Compares a member's entire state: the keys with the model, and the rest with the other members checked at
+    /// this index.
     void checkAll(Host host, long index) throws IOException {
         checkQuickly(host, index);
         var appliedState = moments.get((int) index);
@@ -698,7 +701,7 @@ final class ReferenceLog {
             checkAlarms(host);
         }
         new AuthProbes(host, appliedState.access(), appliedState.leases(), wanted.values()).come();
-        // Of a compacted store without a key etcd hashes what the compaction has not got to yet.
+        // For a compacted store without keys, etcd's hash depends on the compaction's progress.
         boolean hashed = appliedState.compacted() < 0 || !wanted.isEmpty();
         var hash = hashed && store.hashKv(0) instanceof Outcome.Done<KvHash>(var found) ? found.hash() : null;
         if (hash != null && index == lastIndex()) {
@@ -724,7 +727,7 @@ final class ReferenceLog {
                 () -> host + " is in state " + state + " after entry " + index + ", another member was in " + first);
     }
 
-    /// A view shows for ever what it showed when it was taken, until a compaction or other contents take that away.
+    /// Checks that a view's contents never change, unless a compaction or a snapshot invalidates it.
     private void checkHeld(Host host) throws IOException {
         var now = new HeldView(host.life(), host.engine().machine().store().view());
         var before = held.put(host, now);
@@ -741,7 +744,7 @@ final class ReferenceLog {
         }
     }
 
-    /// Whoever counts leases down ends the next one first.
+    /// Checks that the lessor expires leases in deadline order.
     private static void checkEnds(Host host) {
         var lessor = host.engine().machine().leases();
         var ends = lessor.expiredAt(Long.MAX_VALUE, Integer.MAX_VALUE).stream()
@@ -781,12 +784,13 @@ final class ReferenceLog {
         return new AuthModel(authStore.now().enabled(), authStore.now().revision(), users, roles);
     }
 
-    /// Until a member has published itself, only those who did not start from a snapshot know its name.
+    /// Drops the name of a member that has not published its attributes, since members restored from a snapshot do
+    /// not know it.
     private static Member asKnown(Member member) {
         return member.clientUrls().isEmpty() ? Member.of(member.id(), member.peerUrls(), "") : member;
     }
 
-    /// Without the counters of reads and the times to live: each member counts its own.
+    /// Hashes the v2 store without read counters and TTLs, which are local to each member.
     private static int legacyHash(byte[] saved) {
         var text = new String(saved, StandardCharsets.UTF_8);
         return text.replaceFirst("\"getsSuccess\":\\d+,\"getsFail\":\\d+", "")
@@ -794,7 +798,9 @@ final class ReferenceLog {
                 .hashCode();
     }
 
-    /// @param revision that of the member
+    /// Compares a member's keys with the model.
+    ///
+    /// @param revision the member's current revision
     void checkKeys(Host host, long revision) throws IOException {
         var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).at(revision);
         var answer = host.engine().machine().store().range(query);
@@ -826,10 +832,10 @@ final class ReferenceLog {
         }
     }
 
-    // ---- what clients were told ----
+    // Responses
 
-    /// What was answered to clients is what follows from the log: who was told of a revision made it, and got
-    /// what it came to; who read all of a range got what it held.
+    /// Checks responses against the log. An acknowledged put or delete must have created the revision that it
+    /// reports, with the model's result, and a lease grant must report the expected TTL.
     void checkAnswers(History history) {
         passwordHistory.check(history);
         for (var operation : history.operations()) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class ReleaseChanges {
     private static final int MAX_PAUSE_MILLIS = 400;
 
-    /// One request in so many abandons an unfinished change.
+    /// One in this many rounds picks a new target, abandoning any unfinished change.
     private static final int ONCE_ABANDONED = 15;
 
     private final EventQueue eventQueue;
@@ -26,9 +26,11 @@ final class ReleaseChanges {
     private final ReferenceLog referenceLog;
     private final List<Version> releases;
 
-    /// Null between two changes.
+    /// The target of the current change; null between changes.
     private @Nullable Version target;
 
+    /// Creates the driver.
+    ///
     /// @param releases the possible targets
     ReleaseChanges(
             EventQueue eventQueue,
@@ -62,7 +64,7 @@ final class ReleaseChanges {
         });
     }
 
-    /// Returns what is still to be done, or null.
+    /// Describes the unfinished change, or returns null if there is none.
     @Nullable
     String unfinished() {
         return target == null ? null : "the change of release to " + target + " never completes";
@@ -97,7 +99,7 @@ final class ReleaseChanges {
         });
     }
 
-    /// No member may replay the last change or an entry before it, or send one to a new member.
+    /// Checks that no member can replay the last change or an earlier entry, or send one to a new member.
     private void checkHandover(ChangeReleaseResponse response, long lastChange) {
         for (var host : hosts) {
             boolean listed = host.isUp()

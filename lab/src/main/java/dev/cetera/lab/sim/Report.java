@@ -3,14 +3,14 @@ package dev.cetera.lab.sim;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What one seed came to, or many together: how often each thing happened. Immutable.
+/// The event counts of one or more seeds. Immutable.
 ///
-/// @param counts    by group and name
-/// @param traceHash the same for the same run
+/// @param counts the counts by group and name
+/// @param traceHash the hash of the trace, equal for identical runs
 public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
     static final Report NOTHING = new Report(Map.of(), 0);
 
-    /// Gathers the counts of one run. Confined.
+    /// Collects the counts of one run. Confined to one thread.
     static final class Counts {
         private final Map<String, Map<String, Long>> counts = new TreeMap<>();
 
@@ -24,12 +24,12 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
         }
     }
 
-    /// How often that happened.
+    /// Returns one count.
     public long of(String group, String name) {
         return counts.getOrDefault(group, Map.of()).getOrDefault(name, 0L);
     }
 
-    /// How often anything of a group happened.
+    /// Returns the sum of a group's counts.
     public long all(String group) {
         return counts.getOrDefault(group, Map.of()).values().stream()
                 .mapToLong(Long::longValue)
@@ -44,7 +44,7 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
         return sum.report(31 * traceHash + other.traceHash);
     }
 
-    /// A line for each group, or a few.
+    /// Formats the counts as a table, with one or more lines per group.
     String table() {
         var text = new StringBuilder();
         counts.forEach((group, names) -> {

@@ -12,12 +12,12 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import java.util.Random;
 
-/// Random requests on few keys and few leases, so that they meet each other often.
+/// Generates random requests on few keys and leases, so that they conflict often.
 final class Requests {
     private static final int KEYS = 12;
     private static final int LEASES = 4;
 
-    /// Longer than any simulation takes: no lease ends by itself.
+    /// A TTL longer than any simulation, so that no lease expires.
     private static final long TTL_SECONDS = 1_000_000;
 
     private final Random random;
@@ -27,7 +27,9 @@ final class Requests {
         this.random = random;
     }
 
-    /// @param revision about where the store is now; compactions and comparisons aim near it
+    /// Returns a random request.
+    ///
+    /// @param revision the store's approximate revision, near which compactions and compares are aimed
     InternalRaftRequest.Builder next(long revision) {
         var request = InternalRaftRequest.newBuilder();
         int kind = random.nextInt(100);
@@ -84,7 +86,7 @@ final class Requests {
             }
             txn.addCompare(compare);
         }
-        // No key twice in a branch: the services refuse that before it gets here.
+        // Avoid duplicate keys in a branch, which the services would reject before proposing.
         int first = random.nextInt(KEYS);
         for (int i = 0; i < random.nextInt(4); i++) {
             txn.addSuccess(RequestOp.newBuilder().setRequestPut(put().setKey(key((first + i) % KEYS))));
@@ -104,7 +106,7 @@ final class Requests {
         return ByteString.copyFromUtf8("key/" + (char) ('a' + number));
     }
 
-    /// Mostly small, sometimes over several sectors and pages.
+    /// Returns a value that is usually small but sometimes spans several sectors and pages.
     private ByteString value() {
         int size = random.nextInt(20) == 0 ? random.nextInt(6_000) : random.nextInt(40);
         return ByteString.copyFromUtf8((count++ + "/").repeat(size / 4 + 1));

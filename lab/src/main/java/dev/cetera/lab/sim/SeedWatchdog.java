@@ -8,11 +8,13 @@ import org.jspecify.annotations.Nullable;
 /// Tracks the running seeds, each on its own thread, to detect those stuck in a loop or a deadlock, which cannot report
 /// that themselves. Guarded by its own monitor.
 final class SeedWatchdog {
-    /// So many looks, one a second, a seed may take: making a history small takes minutes. Looks are counted and
-    /// not time, as nobody looks while the process is stopped.
+    /// The number of polls, one per second, that a seed may take; shrinking a history takes minutes. Counting polls
+    /// instead of time ignores periods in which the process is suspended.
     static final int PATIENCE = 900;
 
-    /// @param since how often anybody had looked when it began
+    /// A running seed.
+    ///
+    /// @param since the poll count when it began
     private record Run(long seed, int members, int since) {}
 
     @GuardedBy("this")
@@ -21,7 +23,7 @@ final class SeedWatchdog {
     @GuardedBy("this")
     private int looks;
 
-    /// In this thread.
+    /// Registers a seed for the current thread.
     synchronized void begin(long seed, int members) {
         runs.put(Thread.currentThread(), new Run(seed, members, looks));
     }
@@ -30,7 +32,7 @@ final class SeedWatchdog {
         runs.remove(Thread.currentThread());
     }
 
-    /// Looks whether one does not end, and says which, and where it is.
+    /// Polls the running seeds. Returns the seed and stack traces of one that is stuck, or null.
     synchronized @Nullable String stuck() {
         looks++;
         for (var one : runs.entrySet()) {
@@ -43,7 +45,7 @@ final class SeedWatchdog {
         return null;
     }
 
-    /// With all that is done in a [SimThread]: the seed may wait for that.
+    /// Returns the stack traces of the stuck thread and of every [SimThread], for which it may be waiting.
     private static String place(Thread stuck) {
         var text = new StringBuilder();
         Thread.getAllStackTraces().forEach((thread, frames) -> {

@@ -7,13 +7,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Runs many seeds on all processors. Seeds begin in their order and none is left out, so the failure that is
-/// reported is that of the lowest seed that fails.
+/// Runs many seeds on all processors. Seeds start in order without gaps, so the reported failure is that of the lowest
+/// failing seed.
 final class Seeds {
-    /// What came of all of them.
+    /// The result of all seeds.
     ///
-    /// @param done  how many seeds were run to their end, the failed one with them
-    /// @param stuck which seed does not end, and where it is
+    /// @param done the number of completed seeds, including the failed one
+    /// @param stuck a description of the seed that did not terminate, if any
     record Result(
             long done,
             Report sum,
@@ -30,16 +30,18 @@ final class Seeds {
     private long added;
     private Report sum = Report.NOTHING;
 
-    /// @param members of the cluster of each seed
+    /// Creates a runner.
+    ///
+    /// @param members maps a seed to its cluster size
     Seeds(LongToIntFunction members, SimProgress progress) {
         this.members = members;
         this.progress = progress;
     }
 
-    /// Blocks until all are done, or one has failed or does not end.
+    /// Blocks until all seeds are done, or one fails or gets stuck.
     ///
-    /// @param seconds after which no further one begins
-    /// @throws IllegalStateException when one could not be judged
+    /// @param seconds the time after which no new seed starts
+    /// @throws IllegalStateException if the simulator itself failed on a seed
     Result run(long first, long count, double seconds) throws InterruptedException {
         next.set(first);
         added = first;
@@ -79,7 +81,7 @@ final class Seeds {
         seedWatchdog.begin(seed, size);
         try {
             if (size == 1) {
-                // A member without a network is tried on its disk alone, too, and so is a file; that takes no time.
+                // Single-member seeds also run the two storage simulations, which are fast.
                 var _ = Simulation.run(seed);
                 FileSimulation.run(seed);
             }
@@ -96,7 +98,7 @@ final class Seeds {
         }
     }
 
-    /// Sums up in the order of the seeds, so that equal runs have equal sums.
+    /// Adds reports in seed order, so that identical runs have identical sums.
     private synchronized void done(long seed, Report report) {
         reports.put(seed, report);
         while (!reports.isEmpty() && reports.firstKey() == added) {

@@ -9,10 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A client's end of a call, and the wire: what either end says arrives at the other one later, in order, or
-/// not at all. Confined.
+/// The client side of a simulated call, and its transport. Messages in either direction arrive late and in order, or
+/// not at all. Confined to the simulation thread.
 final class SimCall<Q, A> extends ClientCall<Q, A> {
-    /// Something on its way to the client.
+    /// An item in flight to the client.
     private sealed interface Part {
         record Message(byte[] bytes) implements Part {}
 
@@ -25,10 +25,11 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
     private final long slowness;
 
-    /// Bytes that the server may send before the client takes any.
+    /// The flow-control window: the bytes that the server may send before the client reads any.
     private int window;
 
-    /// Each event of the wire takes the first of what is there: so order is kept, however late one comes.
+    /// The actions in flight to the server. Each delivery takes the head of the queue, which preserves order under
+    /// any delay.
     private final ArrayDeque<EventQueue.Action> toServer = new ArrayDeque<>();
 
     private final ArrayDeque<Part> toClient = new ArrayDeque<>();
@@ -38,21 +39,21 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private @Nullable Listener<A> listener;
     private @Nullable SimServerCall<?, ?> server;
 
-    /// Of the member that it has reached; 0 before.
+    /// The incarnation of the member that the call reached; 0 before it connects.
     private int life;
 
-    /// Nothing comes through any more.
+    /// Whether the connection is lost.
     private boolean broken;
 
-    /// The client has been told of the end, or will be by what it did itself.
+    /// Whether the call has ended for the client, by a status or by its own cancellation.
     private boolean over;
 
-    // ---- what has arrived at the client ----
+    // Received by the client
     private final ArrayDeque<Part> arrived = new ArrayDeque<>();
     private int wanted;
     private boolean delivering;
 
-    /// Bytes that the server has sent and the client has not taken.
+    /// The bytes that the server has sent and the client has not read.
     private long untaken;
 
     SimCall(SimChannel channel, MethodDescriptor<Q, A> method, int window, long slowness) {
@@ -70,7 +71,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         return channel;
     }
 
-    // ---- the client ----
+    // Client side
 
     @Override
     public void start(Listener<A> responses, Metadata headers) {
@@ -126,7 +127,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         return Objects.requireNonNull(listener);
     }
 
-    // ---- the wire ----
+    // Transport
 
     private long wireDelay() {
         return channel.delay() + (slowness == 0 ? 0 : channel.random().nextLong(slowness));
@@ -145,7 +146,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
             }
             var begun = SimServerCall.begin(this, services, method.getFullMethodName(), headers);
             server = begun;
-            // What was said meanwhile comes behind.
+            // Deliver what the client sent while connecting.
             for (int i = toServer.size(); i > 0; i--) {
                 next();
             }
@@ -170,7 +171,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         });
     }
 
-    /// On the server's host.
+    /// Runs the next queued action on the server's host.
     private void next() throws Exception {
         var step = toServer.poll();
         if (step != null && !broken) {
@@ -236,8 +237,8 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         requireListener().onClose(status, trailers);
     }
 
-    /// The connection is lost. What was on its way to the client may still arrive, nothing else will; each end
-    /// notices it at a time of its own.
+    /// Breaks the connection. Only items already in flight to the client may still arrive, and each side notices
+    /// the loss at a different time.
     void breakOff(long clientNotices) {
         if (broken) {
             return;
@@ -264,18 +265,18 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         });
     }
 
-    // ---- the server's end ----
+    // Server side
 
     boolean hasRoom() {
         return untaken < window && !broken;
     }
 
-    /// From now on there is room only when the client has taken everything.
+    /// Makes the call ready only when the client has read everything.
     void takeEachFirst() {
         window = 1;
     }
 
-    /// The member counts what it has of answers for this connection.
+    /// Updates the member's count of unsent response bytes for this connection.
     void unsent(int change) {
         if (channel.target().life() == life) {
             channel.unsent(change);
@@ -299,7 +300,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         channel.target().asked(what);
     }
 
-    /// Lets something happen on the server's host.
+    /// Schedules an action on the server's host.
     void later(long delayNanos, EventQueue.Action what) {
         channel.target().soon(life, delayNanos, what);
     }

@@ -11,25 +11,25 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The way of clients to one host: calls reach the gRPC services of the member on it as they would over a
-/// socket, byte for byte, but late by some chance, and they break when the host dies or is cut off.
+/// A client channel to one host. Calls reach the member's gRPC services in serialized form, as over a socket, with
+/// random delays. They fail when the host stops or is cut off.
 ///
-/// Confined to the simulation's thread, clients and members alike. Deadlines and executors of calls mean
-/// nothing: there is no time but the [EventQueue].
+/// Clients and members are both confined to the simulation thread. Call deadlines and executors are ignored; the
+/// [EventQueue] is the only clock.
 final class SimChannel extends Channel {
-    /// Where the calls go.
+    /// The server end of the channel.
     interface Target {
-        /// Of the member that runs there and serves clients; null when there is none.
+        /// Returns the member's services, or null if no member is serving clients.
         @Nullable
         HandlerRegistry services();
 
-        /// The number of the member's life; a call ends with the life that it reached.
+        /// Returns the member's incarnation number. A call ends with the incarnation that it reached.
         int life();
 
-        /// What is asked of the member now, by the name of the method; null afterwards.
+        /// Sets the name of the method being invoked; null after the invocation.
         void asked(@Nullable String method);
 
-        /// Lets something happen to the member in that life, or never.
+        /// Schedules an action, which is dropped if the given incarnation has ended.
         void soon(int life, long delayNanos, EventQueue.Action what);
     }
 
@@ -45,7 +45,7 @@ final class SimChannel extends Channel {
     private long extraNanos;
     private int broken;
 
-    /// Of answers that clients have not taken, as the member counts them.
+    /// The bytes of responses that clients have not read, as counted by the member.
     private long unsent;
 
     SimChannel(String name, Target target, EventQueue eventQueue, Trace trace, Random random) {
@@ -58,7 +58,7 @@ final class SimChannel extends Channel {
 
     @Override
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
-        // A few clients are slow to read, so that members meet streams which are not ready.
+        // Some clients read slowly, so that members encounter streams that are not ready.
         int window = random.nextInt(4) == 0 ? 200 + random.nextInt(3_000) : USUAL_WINDOW_BYTES;
         long slowness = random.nextInt(20) == 0 ? random.nextInt(300) * EventQueue.MILLISECOND : 0;
         return new SimCall<>(this, method, window, slowness);
@@ -69,15 +69,15 @@ final class SimChannel extends Channel {
         return name;
     }
 
-    // ---- what befalls it ----
+    // Faults
 
-    /// Nothing comes through, and the calls under way will break.
+    /// Blocks all traffic and breaks the calls in flight.
     void cut() {
         cut = true;
         breakAll(5_000);
     }
 
-    /// Everything takes that much longer.
+    /// Adds latency to all messages.
     void slowDown(long nanos) {
         extraNanos = nanos;
     }
@@ -87,7 +87,7 @@ final class SimChannel extends Channel {
         extraNanos = 0;
     }
 
-    /// The member there does not run any more, so its calls break.
+    /// Breaks all calls because the member has stopped.
     void stopped() {
         unsent = 0;
         breakAll(random.nextInt(4) == 0 ? 5_000 : 50);
@@ -100,17 +100,17 @@ final class SimChannel extends Channel {
         }
     }
 
-    /// Calls that broke.
+    /// Returns the number of broken calls.
     int broken() {
         return broken;
     }
 
-    /// Bytes that the member takes for answers on their way.
+    /// Returns the member's count of unsent response bytes.
     long unsent() {
         return unsent;
     }
 
-    // ---- for its calls ----
+    // Used by calls
 
     boolean isOpen() {
         return !cut && target.services() != null;

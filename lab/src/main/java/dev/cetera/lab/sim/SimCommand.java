@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `bin/lab sim`.
+/// The `bin/lab sim` command.
 @Command(
         name = "sim",
         description =
@@ -23,7 +23,7 @@ public final class SimCommand implements Callable<Integer> {
     private static final List<Integer> MIX = List.of(1, 3, 5);
     private static final long USUAL_SEEDS = 1000;
 
-    /// More than any time is enough for.
+    /// More seeds than any run can complete.
     private static final long ALL_SEEDS = 1L << 40;
 
     @Option(names = "--seeds", description = "Number of seeds to run (default: 1000, or as many as --minutes allows).")
@@ -41,7 +41,7 @@ public final class SimCommand implements Callable<Integer> {
     @Option(names = "--evidence", description = "Directory for failure artifacts (default: ${DEFAULT-VALUE}).")
     private Path evidence = Path.of("sim-evidence");
 
-    /// Thousands of members would log thousands of starts.
+    /// Disables logging, because thousands of members would each log their startup.
     static void silence() {
         Logger.getLogger("").setLevel(Level.OFF);
     }
@@ -90,7 +90,7 @@ public final class SimCommand implements Callable<Integer> {
         return 0;
     }
 
-    /// Says what a failure is, and keeps of it what there is room for.
+    /// Reports a failure and saves as much evidence as the disk allows.
     private void keep(SimulationFailure failure) {
         System.err.println(failure.getMessage());
         var cause = failure.getCause();

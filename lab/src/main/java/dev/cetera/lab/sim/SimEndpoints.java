@@ -30,7 +30,7 @@ final class SimEndpoints implements Endpoints {
         channels.put(host, new SimChannel(host.name, host, eventQueue, trace, new Random(random.nextLong())));
     }
 
-    /// How operators go to a host.
+    /// Sets the wrapper that authenticates operators' channels as root.
     void escort(UnaryOperator<Channel> how) {
         escort = how;
     }
@@ -43,7 +43,7 @@ final class SimEndpoints implements Endpoints {
         return Objects.requireNonNull(channels.get(host));
     }
 
-    /// Mostly somebody who serves; now and then somebody who does not.
+    /// Returns a random endpoint, usually of a serving member but occasionally of any host.
     @Override
     public @Nullable Endpoint any(Random chance) {
         var candidates = new ArrayList<Host>();
@@ -64,7 +64,7 @@ final class SimEndpoints implements Endpoints {
         channels.values().forEach(SimChannel::heal);
     }
 
-    /// Calls that broke.
+    /// Returns the number of broken calls.
     int broken() {
         return channels.values().stream().mapToInt(SimChannel::broken).sum();
     }

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 
-/// Puts what a failure leaves into files: what was noticed, how to replay it, all that happened, what clients
-/// were told, the smallest history that still fails, and all disks.
+/// Saves the evidence of a failure: the violation, the replay command, the trace, the history, the smallest failing
+/// history and all disks.
 final class SimEvidence {
     static final String COMPLAINT = "complaint.txt";
     static final String TRACE = "trace.txt";
@@ -22,9 +22,10 @@ final class SimEvidence {
 
     private SimEvidence() {}
 
-    /// Writes all but the trace, the complaint first, and deletes what an earlier failure of the seed has left.
+    /// Deletes earlier evidence of the same seed, then writes the violation followed by everything else except the
+    /// trace.
     ///
-    /// @return the directory, below `parent`
+    /// @return the evidence directory, below `parent`
     static Path write(SimulationFailure failure, Path parent) throws IOException {
         var directory = parent.resolve("seed-" + failure.seed() + "-members-" + failure.members());
         delete(directory);
@@ -60,14 +61,14 @@ final class SimEvidence {
         }
     }
 
-    /// Runs the seed once more, for the whole of its trace, and adds to the complaint whether that came to the
-    /// same.
+    /// Reruns the seed to save its full trace, and appends to the violation file whether the failure was
+    /// reproduced.
     ///
-    /// @param directory where the complaint is
+    /// @param directory the evidence directory
     static void replay(SimulationFailure failure, Path directory) throws IOException {
         boolean same;
         boolean whole;
-        // This writer does not throw: a full disk would seem to be what the run came to.
+        // PrintWriter does not throw, so a full disk is not mistaken for a failure of the run.
         try (var trace = new PrintWriter(Files.newBufferedWriter(directory.resolve(TRACE), StandardCharsets.UTF_8))) {
             same = failure.recurs(trace::println);
             whole = !trace.checkError();

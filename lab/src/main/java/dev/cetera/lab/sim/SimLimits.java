@@ -39,8 +39,8 @@ record SimLimits(
         boolean smallPages,
         int unreadBytes,
         long checkNanos) {
-    /// Of files of a few pages, so that all of them get shorter again and again: for a single free page, one
-    /// page in a commit, and in several cuts.
+    /// A shrink policy for files of a few pages, so that they shrink repeatedly: one free page triggers it, a
+    /// commit moves one page, and truncation takes several steps.
     static final ShrinkPolicy SHRINKING = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
 
     private static final Path DATABASE = Host.DATA.resolve("member/snap/db");
@@ -49,7 +49,8 @@ record SimLimits(
     static SimLimits any(Random random) {
         var page = 1 + random.nextInt(40);
         var pageBytes = random.nextBoolean() ? 1 << 20 : 500;
-        // Clients hear nothing while a member reads what concerns none of them. With small pages they would give it up.
+        // Clients receive nothing while a member scans history that matches none of their watches. With small pages
+        // they would time out.
         var pageKeys = page > 20 && pageBytes > 500 ? random.nextInt(30) : WatchLimits.DEFAULTS.pageKeys();
         return new SimLimits(
                 random.nextBoolean() ? 10 + random.nextInt(60) : 100_000,
@@ -89,7 +90,7 @@ record SimLimits(
         return new NodeLimits(
                 random.nextBoolean() ? 512 : 1 + random.nextInt(8),
                 random.nextBoolean() ? 64 << 20 : 3_000 + random.nextInt(20_000),
-                // Leaders of etcd keep none back, so members have to do with what is half compacted.
+                // An etcd leader does not delay snapshots for a compaction, so members must handle half-compacted ones.
                 random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.compactingNanos() : 0,
                 new StateLimits(
                         store,
@@ -97,8 +98,8 @@ record SimLimits(
                         random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : 300));
     }
 
-    /// Puts an empty database where a new member looks for its own, as if a first start had been cut short on a
-    /// system with such pages.
+    /// Creates an empty backend with small pages, as an interrupted first start on a system with that page size
+    /// would leave it.
     static void putSmallPages(FakeDisk disk) {
         var made = new FakeDisk(1);
         var file = Path.of("/db");

@@ -15,7 +15,7 @@ final class SimMarshalling {
         try (message) {
             return message.readAllBytes();
         } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible); // they come from memory
+            throw new UncheckedIOException(impossible); // the stream is in memory
         }
     }
 

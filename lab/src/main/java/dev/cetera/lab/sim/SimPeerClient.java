@@ -55,7 +55,7 @@ final class SimPeerClient implements PeerClient {
         return result;
     }
 
-    /// A start waits for what it asks, and no time passes meanwhile.
+    /// Sends a request synchronously. A starting member blocks on the response, so no simulation time can pass.
     private <T> CompletableFuture<T> askAtOnce(String url, PeerRequest<T> peerRequest) {
         var asked = network.at(url);
         if (asked == null || asked == asking || !network.connects(asking, asked)) {
@@ -82,7 +82,7 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<Versions> versions(Member member) {
         return ask(member.peerUrls().getFirst(), (asked, answer) -> {
-            // Without the program's name, members propose passwords in the clear, as the reference log expects.
+            // Omit the program name, so that members propose plaintext passwords, as the reference log expects.
             var own = asked.engine().versions();
             answer.complete(new Versions(own.server(), own.cluster(), "", own.newest(), own.ready(), own.peersEtcd()));
         });
@@ -165,7 +165,7 @@ final class SimPeerClient implements PeerClient {
             if (asked.engine().memberId() != member.id()) {
                 return;
             }
-            // As in etcd's metrics, index and revisions are of different moments, in either order.
+            // As in etcd's metrics, the index and the revisions are sampled at different times, in either order.
             var first = asked.engine().progress();
             asked.soon(asked.life(), network.delay(asked, asking), () -> {
                 var second = asked.engine().progress();

@@ -1,7 +1,7 @@
 package dev.cetera.lab.sim;
 
-/// Says how far it is: on a terminal by one line that is written anew, else by a line from time to time.
-/// Guarded by itself.
+/// Prints progress: as one line updated in place on a terminal, and as periodic lines otherwise. Guarded by its own
+/// monitor.
 final class SimProgress {
     private static final long ON_TERMINAL_NANOS = 200_000_000L;
     private static final long ELSEWHERE_NANOS = 10_000_000_000L;
@@ -18,7 +18,9 @@ final class SimProgress {
         this.terminal = terminal;
     }
 
-    /// @param goal how many seeds there are to be, or for how long
+    /// Starts the progress display.
+    ///
+    /// @param goal the text after the seed count, such as `of 1000 seeds`
     static SimProgress start(String goal, boolean terminal) {
         return new SimProgress(goal, terminal);
     }
@@ -27,9 +29,9 @@ final class SimProgress {
         return (System.nanoTime() - started) / 1e9;
     }
 
-    /// One more seed is done.
+    /// Records a completed seed.
     ///
-    /// @param sum of all that are summed up
+    /// @param sum the sum of the reports so far
     synchronized void done(Report sum) {
         done++;
         long now = System.nanoTime();

@@ -13,7 +13,7 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A member's end of a [SimCall]. Everything of it happens on the member's host. Confined.
+/// The server side of a [SimCall]. All its methods run on the member's host. Confined to the simulation thread.
 final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     private final SimCall<?, ?> client;
     private final MethodDescriptor<Q, A> method;
@@ -32,13 +32,13 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         this.client = client;
         this.method = method;
         this.outflow = new SimStreamWriter(client, this);
-        // Calls from within a member, which come by no connection, have none.
+        // Half of the calls lack a direct connection, as in-process calls do.
         this.attributes = client.channel().random().nextBoolean()
                 ? Attributes.EMPTY
                 : Attributes.newBuilder().set(ChunkedResponseSink.KEY, outflow).build();
     }
 
-    /// Begins the call at the service that has the method.
+    /// Starts the call on the service that implements the method.
     static SimServerCall<?, ?> begin(SimCall<?, ?> client, HandlerRegistry services, String method, Metadata headers) {
         return begin(client, Objects.requireNonNull(services.lookupMethod(method, null), method), headers);
     }
@@ -51,7 +51,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         return call;
     }
 
-    // ---- what the wire brings ----
+    // Transport events
 
     void arrived(byte[] message) {
         arrived.add(message);
@@ -71,7 +71,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// The client has been told of the end.
+    /// Called after the client has received the final status.
     void ended() {
         if (!cancelled && closed) {
             requireListener().onComplete();
@@ -80,7 +80,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// There is room again for what is sent.
+    /// Called when the flow-control window reopens.
     void ready() {
         if (outflow.isInUse()) {
             outflow.goOn();
@@ -112,7 +112,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         delivering = false;
     }
 
-    // ---- what the service does ----
+    // Service API
 
     @Override
     public void request(int messages) {
@@ -149,26 +149,26 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// There may be a message now.
+    /// Checks that a message may be sent now.
     void requireOpen() {
         require(headersSent, "a message is sent before the headers");
         require(!closed, "a message is sent after the end");
     }
 
-    /// As gRPC itself is strict about these.
+    /// Enforces a precondition that gRPC also enforces.
     private void require(boolean holds, String complaint) {
         if (!holds) {
             throw new IllegalStateException(method.getFullMethodName() + ": " + complaint);
         }
     }
 
-    /// The service is just being told of it.
+    /// Returns whether the service's `startCall` is still running.
     boolean isBeginning() {
         return listener == null;
     }
 
-    /// Who is to have taken everything is ready only then. Other limits are left to the clients' windows, some of
-    /// which are as small.
+    /// Honors only a threshold of 1, which means ready once the client has read everything. Other thresholds are
+    /// approximated by the clients' windows, some of which are as small.
     @Override
     public void setOnReadyThreshold(int bytes) {
         if (bytes == 1) {

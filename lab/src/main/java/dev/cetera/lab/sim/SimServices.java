@@ -27,17 +27,17 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
     interface Executors {
         void run(Runnable task);
 
-        /// Whether too much waits there to take any more.
+        /// Returns whether the executor's queue is full.
         boolean isCrowded();
 
-        /// Whether a completed read is delayed before its response is sent.
+        /// Returns whether a completed read is delayed before its response is sent.
         boolean isHeldUp();
 
-        /// There is something to do for [SimServices#watching].
+        /// Signals that [SimServices#watching] has work.
         void watchesWait();
     }
 
-    /// Nobody reads them.
+    /// Shared by all members, because the simulation never reads the metrics.
     private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
 
     private static final long ELECTION_NANOS = Host.TICK_MILLIS * Host.ELECTION_TICKS * EventQueue.MILLISECOND;
@@ -63,7 +63,7 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
                 simLimits.watchLimits(),
                 ELECTION_NANOS,
                 new WatchDispatcher.Environment(time, executors::run, executors::watchesWait));
-        // A client's time to read is real time, which no seed decides.
+        // Disable the read timeout, which uses real time and would make runs nondeterministic.
         var limits = new RpcLimits(128, 1_500_000, RpcLimits.FOR_EVER, simLimits.unreadBytes());
         var node = DelayingNode.of(localNode, executors);
         var services = new Services(

@@ -15,31 +15,30 @@ import org.jspecify.annotations.Nullable;
 /// performs the writes in submission order. Events wait while the client applies backpressure, are sent before the call
 /// closes, and are released if the client disconnects. Confined to the simulation thread.
 final class SimStreamWriter implements DirectConnection {
-    /// The only one of its connection.
+    /// The ID of the connection's only stream.
     private static final int STREAM = 1;
 
-    /// Of a piece of a long answer, which is as short here as everything.
+    /// The maximum chunk size of a large response, scaled down like all simulated limits.
     private static final int MOST_PIECE_BYTES = 4_000;
 
-    /// Of so many long answers one waits for a client that rests for a while: before it takes anything, or behind a
-    /// few small pieces.
+    /// One in this many large responses goes to a client that pauses, either at the start or after a few small chunks.
     private static final int ONCE_SLOW = 10;
 
     private static final int SMALL_PIECE_BYTES = 100;
 
     private static final long SLOWEST = 2 * EventQueue.SECOND;
 
-    /// What gRPC makes of a stream that is reset for taking too much.
+    /// The gRPC status of a stream that is reset for using too many resources.
     private static final Status CUT_OFF = Status.RESOURCE_EXHAUSTED.withDescription("Bandwidth exhausted");
 
     private final SimCall<?, ?> client;
     private final SimServerCall<?, ?> call;
     private final Random random;
 
-    /// Each turn of the event loop takes the first of them: so order is kept, however late one comes.
+    /// The event loop's tasks. Each iteration takes the head of the queue, which preserves order under any delay.
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
-    /// What waits for room, in order.
+    /// The writes that wait for the flow-control window, in order.
     private final ArrayDeque<Runnable> leaving = new ArrayDeque<>();
 
     private @Nullable Pieces answer;
@@ -51,7 +50,7 @@ final class SimStreamWriter implements DirectConnection {
         this.random = client.channel().random();
     }
 
-    /// The event loop is another thread, and often done before the caller goes on.
+    /// Runs a task on the event loop. A real one is another thread, which often finishes before the caller continues.
     private void onLoop(Runnable task) {
         SimThread.here();
         if (tasks.isEmpty() && random.nextInt(4) != 0) {
@@ -64,34 +63,35 @@ final class SimStreamWriter implements DirectConnection {
         }
     }
 
-    /// Only unread events of an eighth of the heap lead here, and the simulator's are a few kilobytes.
+    /// Fails the run. A stream is aborted only when unread events take an eighth of the heap, and simulated events
+    /// take a few kilobytes.
     @Override
     public void abort(int stream) {
         throw new IllegalStateException("a watch stream was reset for lack of memory");
     }
 
-    // ---- the call ----
+    // Called by the server call
 
-    /// Whether events go this way: then gRPC knows nothing of the room for them.
+    /// Returns whether events use this writer, in which case gRPC does not track readiness for them.
     boolean isInUse() {
         return inUse;
     }
 
-    /// There may be room again, and then there is for all that waits: gRPC's messages are not held back either.
+    /// Flushes all waiting writes if the window is open. gRPC does not hold back queued messages either.
     void goOn() {
         if (client.hasRoom()) {
             clear();
         }
     }
 
-    /// Nothing waits any longer.
+    /// Flushes all waiting writes, regardless of the window.
     void clear() {
         while (!leaving.isEmpty()) {
             leaving.remove().run();
         }
     }
 
-    /// The client has gone, and the service knows.
+    /// Releases pending output after the client has disconnected and the service has been notified.
     void cancelled() {
         clear();
         if (answer != null) {
@@ -99,7 +99,7 @@ final class SimStreamWriter implements DirectConnection {
         }
     }
 
-    // ---- the service ----
+    // Called by the service
 
     @Override
     public int beginning() {
@@ -182,19 +182,19 @@ final class SimStreamWriter implements DirectConnection {
         client.unsent(change);
     }
 
-    /// There always is room for one more answer.
+    /// Starts the call immediately; a simulated connection has no limit on concurrent responses.
     @Override
     public void whenRoom(ScheduledCall scheduledCall) {
         scheduledCall.begin();
     }
 
-    /// One answer. Its client gets it as the one message that it is.
+    /// Collects the chunks of one response and delivers them to the client as a single message.
     private final class Pieces implements ChunkConsumer {
         private final int size;
         private final Source source;
         private final ByteArrayOutputStream there = new ByteArrayOutputStream();
 
-        /// Pieces that the client still takes before it rests; below zero when it does not.
+        /// The number of chunks that the client reads before it pauses; negative if it does not pause.
         private int untilRest = random.nextInt(ONCE_SLOW) == 0 ? random.nextInt(3) : -1;
 
         private boolean over;

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 /// lock, as with two real threads. Only one of the two threads runs at a time, and which one does not depend on their
 /// speed.
 final class SimThread {
-    /// Of each one's thread.
+    /// The name of every worker thread.
     static final String NAME = "strand";
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /// Between two looks whether the simulation's thread waits for a lock.
+    /// The interval at which the worker polls whether the simulation thread is blocked on a lock.
     private static final long LOOK_NANOS = 20_000;
 
     private static final class Worker extends Thread {
@@ -34,17 +34,17 @@ final class SimThread {
     private final Thread simulation = Thread.currentThread();
     private final Worker worker;
 
-    /// Whose turn it is. The simulation's thread hands it over, and the work hands it back.
+    /// Whether it is the worker's turn. The simulation thread sets it, and the worker clears it.
     private volatile boolean working;
 
     private volatile boolean over;
     private volatile @Nullable Throwable failure;
     private boolean begun;
 
-    /// The work goes on without its turn, towards a lock that it holds; known to its thread alone.
+    /// Whether the worker is running out of turn to release a lock. Confined to the worker.
     private boolean ahead;
 
-    /// How often the simulation's thread waited for a lock that the work held.
+    /// How often the simulation thread waited for a lock that the worker held.
     private int waits;
 
     SimThread(Runnable work) {
@@ -64,7 +64,7 @@ final class SimThread {
         }
     }
 
-    /// Called on any thread before it does what others may see: on that of a strand, it waits for its turn.
+    /// Marks a yield point before a visible effect. A worker thread waits here for its turn; other threads continue.
     static void here() {
         if (Thread.currentThread() instanceof Worker worker) {
             worker.simThread.pause();
@@ -72,7 +72,7 @@ final class SimThread {
     }
 
     private void pause() {
-        // Without a turn there is none to hand back; the next one may have begun by now.
+        // A worker that runs out of turn has no turn to give back, and its next turn may already have begun.
         if (working && !ahead) {
             working = false;
             LockSupport.unpark(simulation);
@@ -83,7 +83,9 @@ final class SimThread {
         }
     }
 
-    /// @return true when it is not this strand's turn, but the other one can't go on without it
+    /// Waits for the worker's turn.
+    ///
+    /// @return true if the worker must run out of turn because the simulation thread is blocked on its lock
     private boolean awaitTurn() {
         while (!working) {
             LockSupport.parkNanos(this, LOOK_NANOS);
@@ -94,7 +96,7 @@ final class SimThread {
         return false;
     }
 
-    /// A quick look. Right after the lock was let go it still says yes.
+    /// Checks cheaply whether the simulation thread is blocked. May still return true just after the lock was released.
     private boolean mayWait() {
         return LockSupport.getBlocker(simulation) instanceof AbstractOwnableSynchronizer
                 || simulation.getState() == Thread.State.BLOCKED;
@@ -105,12 +107,12 @@ final class SimThread {
         return info != null && info.getLockOwnerId() == worker.threadId();
     }
 
-    // ---- the simulation's thread ----
+    // Called on the simulation thread
 
-    /// Lets the work go on to its next operation.
+    /// Runs the worker up to its next yield point.
     ///
-    /// @return false when it is over
-    /// @throws Throwable what the work has thrown
+    /// @return false if the work has finished
+    /// @throws Throwable if the work threw it
     boolean step() throws Throwable {
         handOver();
         var thrown = failure;
@@ -136,7 +138,7 @@ final class SimThread {
         }
     }
 
-    /// Lets the work come to its end, which is near when its disk is off.
+    /// Runs the work to completion, which is quick once its disk is powered off.
     void finish() {
         while (begun && !over) {
             handOver();

@@ -32,17 +32,15 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// One member, from one seed: it works, its power fails, it works on, a few times over. Confined to one
-/// thread.
+/// Simulates one member from one seed, through several cycles of work, power loss and restart. Confined to one thread.
 ///
-/// What is checked. Requests are proposed in order and a log keeps that order, so after a crash the state must
-/// be that of all acknowledged requests and then some, none, or all of the others, without a gap. Every answer
-/// must be the model's.
+/// The log preserves proposal order, so the state after a crash must reflect all acknowledged requests followed by a
+/// prefix of the unacknowledged ones. Every response must match the model.
 public final class Simulation {
-    /// What one seed came to.
+    /// The result of one seed.
     ///
-    /// @param requests acknowledged
-    /// @param crashes  survived
+    /// @param requests the number of acknowledged requests
+    /// @param crashes the number of crashes survived
     public record Report(int requests, int crashes) {}
 
     private static final Path DATA = Path.of("/data");
@@ -55,10 +53,10 @@ public final class Simulation {
     private final SimLimits simLimits;
     private FakeDisk disk;
 
-    /// After all acknowledged requests.
+    /// The state after all acknowledged requests.
     private Model model = new Model();
 
-    /// In the order of their proposal.
+    /// The outstanding requests, in proposal order.
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
     private final SimulatedTime time = new SimulatedTime();
@@ -68,7 +66,7 @@ public final class Simulation {
     private boolean published;
     private long lastChange;
 
-    /// A request without an answer.
+    /// A request that has no response yet.
     private static final class Pending {
         final InternalRaftRequest request;
 
@@ -104,12 +102,12 @@ public final class Simulation {
 
     /// Runs one seed.
     ///
-    /// @throws SimulationFailure when the member breaks a promise
+    /// @throws SimulationFailure if the member violates a guarantee
     public static Report run(long seed) {
         return run(seed, UnaryOperator.identity());
     }
 
-    /// As above, on disks that break the product on purpose, to see whether it would be noticed.
+    /// Runs one seed on disks that inject a bug, to test that the checks detect it.
     static Report run(long seed, UnaryOperator<FakeDisk> sabotage) {
         var simulation = new Simulation(seed, sabotage);
         try {
@@ -133,7 +131,7 @@ public final class Simulation {
         return new Report(acknowledged, crashes);
     }
 
-    /// From a start to a stop of any kind.
+    /// Runs the member from one start to a stop of any kind.
     private void live() throws Exception {
         var fault = random.nextInt(3) == 0 ? null : randomFault();
         try {
@@ -152,7 +150,7 @@ public final class Simulation {
         } catch (SimulatedCrash _) {
             crashes++;
         } catch (IOException stopped) {
-            // As it must when the disk fails, and never else.
+            // The member must stop on a disk error, and for no other reason.
             if (fault == null || fault == Fault.CRASH) {
                 throw stopped;
             }
@@ -169,7 +167,7 @@ public final class Simulation {
         };
     }
 
-    /// Starts the member and compares what it has with what was promised.
+    /// Starts the member and checks its recovered state against the acknowledged requests.
     private Engine restart() throws Exception {
         published = false;
         compactionDue = false;
@@ -198,12 +196,12 @@ public final class Simulation {
             }
         }
         reconcile(member);
-        // A member that is alone goes on behind its database all the same, and a lost entry would not show.
+        // A single member continues from its backend regardless, so a lost WAL entry would otherwise go unnoticed.
         check(contained <= logged, "the log had lost what follows " + logged + ", and the database holds " + contained);
         return member;
     }
 
-    /// Index of the last entry that the member will find in its log.
+    /// Returns the index of the last entry that the member will recover from its WAL.
     private long logEnd() throws IOException {
         if (!Wal.exists(disk, Host.LOG)) {
             return 0;
@@ -214,8 +212,8 @@ public final class Simulation {
         return snapshot.index() + Wal.read(disk, Host.LOG, snapshot).entries().size();
     }
 
-    /// After some crashes its operator takes the member for the only one that is left. It always was, and keeps
-    /// everything.
+    /// Returns the configuration. After some crashes it has `--force-new-cluster`, which must lose nothing on a
+    /// single member.
     private MemberConfig config() {
         var restart = crashes % 3 == 2 ? Clustering.Restart.ALONE : Clustering.Restart.AS_MEMBER;
         return new MemberConfig(
@@ -238,9 +236,9 @@ public final class Simulation {
                 .withShrinking(SimLimits.SHRINKING);
     }
 
-    /// Which of the requests without an answer are in? Some from the front, no other.
+    /// Finds the prefix of the unacknowledged requests that survived the restart, and fails if none matches.
     private void reconcile(Engine member) throws IOException {
-        // Those that have an expected answer are in the model already.
+        // Requests with an expected result are already in the model.
         var unanswered = pending.stream().filter(one -> one.expected == null).toList();
         pending.clear();
         var candidate = model.copy();
@@ -364,7 +362,7 @@ public final class Simulation {
 
             @Override
             public void refused(Refusal why) {
-                // Said before it was proposed. A request whose fate is unknown stays among the pending.
+                // The request was rejected before it was proposed. One with an unknown outcome stays pending.
                 if (why != Refusal.STOPPED && why != Refusal.TIMED_OUT) {
                     pending.remove(one);
                 }
@@ -372,7 +370,7 @@ public final class Simulation {
         });
     }
 
-    /// An answer says that this request is applied and all before it.
+    /// Checks a response, which implies that this request and all earlier ones were applied.
     private void acknowledge(Pending one, Outcome<? extends Message> outcome) {
         if (one.expected == null) {
             for (var earlier : pending) {
@@ -396,12 +394,12 @@ public final class Simulation {
         lastChange = changes.revision();
     }
 
-    /// Everything outstanding is answered, and then member and model are the same.
+    /// Runs until no request is outstanding, then compares the member with the model.
     private void finish(Engine member) throws Exception {
         boolean busy = true;
         for (int turns = 0; busy; turns++) {
             check(turns < MAX_TURNS_TO_START, pending.size() + " requests or a compaction never end");
-            time.nanos += 1_000_000L; // what a full disk has put off waits for that
+            time.nanos += 1_000_000L; // work deferred by a full disk is retried only after some time
             for (var stage : Engine.Stage.values()) {
                 member.turn(stage);
             }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// A promise was broken, or something happened that must not.
+/// Thrown when a simulation violates a guarantee or fails unexpectedly.
 public final class SimulationFailure extends AssertionError {
     private static final long serialVersionUID = 1;
 
@@ -22,7 +22,9 @@ public final class SimulationFailure extends AssertionError {
     private final transient Consumer<Trace.Reader> again;
     private final transient Artifacts artifacts;
 
-    /// @param again does the same once more
+    /// Creates a failure.
+    ///
+    /// @param again reruns the seed
     SimulationFailure(long seed, int members, Consumer<Trace.Reader> again, Throwable cause, Artifacts artifacts) {
         super(
                 "seed " + seed + ", " + members + " members: "
@@ -35,8 +37,8 @@ public final class SimulationFailure extends AssertionError {
         this.artifacts = artifacts;
     }
 
-    /// Of a member or a file without a network. There is no trace: how often the disk was used has to tell whether
-    /// a replay came to the same.
+    /// Creates the failure of a storage simulation. It has no trace, so the number of disk operations shows whether
+    /// a replay matches.
     static SimulationFailure alone(long seed, Runnable again, Throwable cause, FakeDisk disk) {
         var nothing = new History(List.of(), List.of(), false, 1);
         var artifacts = new Artifacts("(there is no trace)\n", nothing, Map.of("alone", disk), disk.operations());
@@ -47,9 +49,9 @@ public final class SimulationFailure extends AssertionError {
         return "bin/lab sim --members " + members + " --seed " + seed + " --seeds 1";
     }
 
-    /// Runs the seed once more, and says whether it comes to the same.
+    /// Reruns the seed and returns whether it fails with the same trace hash.
     ///
-    /// @param reader shown all of the trace
+    /// @param reader receives the full trace
     boolean recurs(Trace.Reader reader) {
         try {
             again.accept(reader);

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A disk before whose changes every [SimThread] waits for its turn.
+/// A disk wrapper that makes a [SimThread] wait for its turn before each modification.
 record StepDisk(Disk disk) implements Disk {
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {

@@ -3,17 +3,17 @@ package dev.cetera.lab.sim;
 import java.util.ArrayDeque;
 import java.util.stream.Collectors;
 
-/// What happened, for two ends: the last of it is shown when a promise is broken, and a number made of all of
-/// it tells whether two runs were the same. Confined.
+/// The event trace of a run. Its tail is shown on failure, and its hash shows whether two runs were identical. Confined
+/// to the simulation thread.
 final class Trace {
-    /// Somebody who is shown every line at once.
+    /// Receives each line as it is added.
     @FunctionalInterface
     interface Reader {
         Reader NOBODY = _ -> {};
 
-        /// Something has happened.
+        /// Receives one line.
         ///
-        /// @param line has its text when it is asked for it
+        /// @param line the line, formatted lazily by its `toString`
         void read(Object line);
     }
 
@@ -40,7 +40,9 @@ final class Trace {
         this.reader = reader;
     }
 
-    /// @param parts immutable, with the same text and hash in every run; they are only put together when shown
+    /// Adds a line.
+    ///
+    /// @param parts immutable values with the same text and hash in every run; they are formatted only when shown
     void add(Object... parts) {
         if (lines.size() == SHOWN) {
             lines.remove();
@@ -51,7 +53,7 @@ final class Trace {
         addUnseen(parts);
     }
 
-    /// What would only hide the rest.
+    /// Adds an event to the hash only, because its lines would drown out the rest.
     void addUnseen(Object... parts) {
         fold(eventQueue.now());
         for (var part : parts) {
@@ -68,7 +70,7 @@ final class Trace {
         return hash;
     }
 
-    /// The newest lines, the last one at the end.
+    /// Returns the most recent lines, oldest first.
     String last(int count) {
         return lines.stream()
                 .skip(Math.max(0, lines.size() - count))

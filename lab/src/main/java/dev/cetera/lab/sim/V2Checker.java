@@ -28,12 +28,12 @@ final class V2Checker {
     private final List<Pending> pending = new ArrayList<>();
     private long acknowledged;
 
-    /// The index of the last watched event.
+    /// Returns the index of the last watched event.
     long watched() {
         return filesAt.lastKey();
     }
 
-    /// The highest index of any response.
+    /// Returns the highest index of any response.
     long acknowledged() {
         return acknowledged;
     }
@@ -64,6 +64,8 @@ final class V2Checker {
         runChecks(index);
     }
 
+    /// Checks the response to a read.
+    ///
     /// @param before the value of [#acknowledged] when the request was sent
     void read(V2Outcome.Listed outcome, long before) {
         var files = new TreeMap<String, String>();
@@ -80,6 +82,8 @@ final class V2Checker {
         listing.children().forEachRemaining(child -> collect(child, files));
     }
 
+    /// Checks the response to a write.
+    ///
     /// @param before the value of [#acknowledged] when the request was sent
     void wrote(Request request, V2Outcome outcome, long before) {
         var shown = request.getMethod() + " " + request.getPath() + " " + request.getVal() + " -> " + outcome;
@@ -108,7 +112,7 @@ final class V2Checker {
                 : !request.getPrevValue().isEmpty() && !request.getPrevValue().equals(value);
     }
 
-    /// The model has no directories, so it allows the deletion of one without files to fail.
+    /// Returns whether the request may fail. The model has no directories, so deleting one without files may fail.
     private boolean mayFail(Request request, long index) {
         return request.getMethod().equals("DELETE")
                 ? files(index).keySet().stream().noneMatch(key -> key.startsWith(request.getPath() + "/"))
@@ -126,7 +130,9 @@ final class V2Checker {
         pending.removeIf(next -> next.index <= upTo);
     }
 
-    /// @param index of the recovered store, up to which all events were watched
+    /// Runs the remaining checks.
+    ///
+    /// @param index the index of the recovered store, up to which all events were watched
     void finish(long index) {
         require(index >= acknowledged, "index " + acknowledged + " was acknowledged, but the store is at " + index);
         runChecks(index);

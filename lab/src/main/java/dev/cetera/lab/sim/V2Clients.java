@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Simulates v2 API clients at random members: sets with short TTLs, creates, compare-and-swaps, recursive deletes and
 /// quorum reads. One more client watches all keys, and resumes at another member when its watch ends. [V2Checker]
-/// judges the responses by the watched events. Confined to the simulation thread.
+/// checks the responses against the watched events. Confined to the simulation thread.
 final class V2Clients {
     private static final int PAUSE_MILLIS = 600;
     private static final int MOST_AT_ONCE = 3;
@@ -34,7 +34,9 @@ final class V2Clients {
 
     private record Watch(Host host, int life, V2Watcher watcher) {}
 
-    /// @param hosts all there are, also later
+    /// Creates the clients.
+    ///
+    /// @param hosts a live view of all hosts
     V2Clients(EventQueue eventQueue, Trace trace, Random random, List<Host> hosts) {
         this.eventQueue = eventQueue;
         this.trace = trace;
@@ -44,7 +46,7 @@ final class V2Clients {
 
     /// Sends requests at random intervals.
     ///
-    /// @param end in true time
+    /// @param end the simulation time at which to stop
     void askUntil(long end) {
         eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
             if (eventQueue.now() >= end) {
@@ -78,7 +80,7 @@ final class V2Clients {
                 });
     }
 
-    /// Reads the watch, which moves to `next` if it has ended.
+    /// Drains the watch, and reopens it on `next` if it has ended.
     private void follow(Host next) {
         var current = watch;
         if (current != null) {
@@ -144,7 +146,7 @@ final class V2Clients {
         };
     }
 
-    /// A refused request may or may not have been applied, so nothing follows from it.
+    /// Returns a callback that ignores failures, since a failed request may or may not have been applied.
     private static <T> Callback<T> ifDone(Consumer<T> then) {
         return new Callback<>() {
             @Override
@@ -157,7 +159,7 @@ final class V2Clients {
         };
     }
 
-    /// Has a leader propose what another member was asked for.
+    /// Delivers a request to the leader as if another member had forwarded it.
     static void passOn(Host leader, Request request) {
         var payload = new Message.Payload(EntryType.NORMAL, request.toByteArray());
         var _ = leader.engine().receive(new Message.Propose(leader.memberId(), leader.memberId(), List.of(payload)));

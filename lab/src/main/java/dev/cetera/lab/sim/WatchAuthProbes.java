@@ -25,18 +25,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class WatchAuthProbes {
     private static final int PAUSE_MILLIS = 1_000;
 
-    /// One in so many has seen enough each second.
+    /// Each second, a probe ends with a chance of one in this many.
     private static final int PATIENCE = 15;
 
-    /// A member looks for its leader once in an election timeout, and sends clients away when there is none for the
-    /// third time. The news may take a second more where clients are reached slowly.
+    /// The deadline for closing streams that require a leader. A member checks for a leader once per election
+    /// timeout and closes them at the third miss. A slow client link may add a second.
     private static final long SENT_AWAY_WITHIN =
             (4L * Host.ELECTION_TICKS * Host.TICK_MILLIS + 2_000) * EventQueue.MILLISECOND;
 
-    /// Whoever renews leases at such a member is told sooner: at the first tick after three election timeouts.
+    /// The deadline for keep-alive streams, which are notified sooner: at the first tick after three election timeouts.
     private static final long TOLD_WITHIN = 4L * Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
-    /// What a watcher is told at an interval may come later by a slow clock, a few turns and a slow client.
+    /// The allowed delay of a progress notification, for a slow clock, a few loop steps and a slow client.
     private static final long LATE = 1_500 * EventQueue.MILLISECOND;
 
     private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
@@ -52,16 +52,18 @@ final class WatchAuthProbes {
     private final ReferenceLog referenceLog;
     private final long progressNanos;
 
-    /// Since when a host knows of no leader.
+    /// The time since which each host has had no leader.
     private final Map<Host, Long> leaderless = new HashMap<>();
 
-    /// When a host last came to know of a leader.
+    /// The time at which each host last regained a leader.
     private final Map<Host, Long> ledSince = new HashMap<>();
 
     private boolean over;
 
-    /// @param hosts         all there are, also later
-    /// @param progressNanos after which members tell a watcher how far they are
+    /// Creates the probes.
+    ///
+    /// @param hosts a live view of all hosts
+    /// @param progressNanos the interval of progress notifications
     WatchAuthProbes(
             EventQueue eventQueue,
             Random random,
@@ -91,7 +93,7 @@ final class WatchAuthProbes {
         });
     }
 
-    /// A member has done something.
+    /// Tracks whether a member has a leader, after one of its steps.
     void look(Host host) {
         if (host.engine().status().leader() != 0) {
             if (leaderless.remove(host) != null) {
@@ -102,7 +104,7 @@ final class WatchAuthProbes {
         }
     }
 
-    /// As a stream does by which leases are renewed.
+    /// Registers for the no-leader notification, as a keep-alive stream does, and checks that it arrives in time.
     private void awaitNews(Host host) {
         int life = host.life();
         long since = eventQueue.now();
@@ -121,8 +123,8 @@ final class WatchAuthProbes {
         });
     }
 
-    /// Has every member watched by somebody who wants to hear now and then that he has missed nothing. Only for
-    /// when nobody writes: a member says nothing to a watcher that it is just reading the past to.
+    /// Opens a watch with `progress_notify` on every member. Call only on an idle cluster, because an unsynced
+    /// watcher gets no progress notifications.
     void watchNothing() {
         for (var host : hosts) {
             if (host.services() != null) {
@@ -173,13 +175,13 @@ final class WatchAuthProbes {
         private final int life;
         private final SimChannel way;
 
-        /// Calls that had broken on the way before this one was made.
+        /// The channel's count of broken calls when this call began.
         private final int broken;
 
         private final ClientCall<WatchRequest, WatchResponse> call;
         private final long begun = eventQueue.now();
 
-        /// When anything last came from the member.
+        /// The time of the last response.
         private long told = begun;
 
         private String user = "";
@@ -187,7 +189,7 @@ final class WatchAuthProbes {
         private ByteString end = ALL;
         private boolean watches;
 
-        /// Since when the member knows that this one may not watch.
+        /// The time since which the member has known that this watch lacks permission.
         private long deniedSince = Long.MAX_VALUE;
 
         private boolean closed;
@@ -217,7 +219,7 @@ final class WatchAuthProbes {
             stay();
         }
 
-        /// What was granted to somebody, often to this one.
+        /// Picks a range that is granted to some role, often one of this user's.
         private void chooseRange() {
             var granted = referenceLog.access().roles().values().stream()
                     .flatMap(List::stream)
@@ -246,7 +248,7 @@ final class WatchAuthProbes {
         }
 
         private void requireLeader() {
-            // The news comes behind all events that wait for a slow client.
+            // The error is queued behind any events that wait for a slow client.
             long since = Math.max(leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.awakeSince()));
             ReferenceLog.check(
                     !isHeard() || eventQueue.now() - since < SENT_AWAY_WITHIN,
@@ -257,8 +259,8 @@ final class WatchAuthProbes {
             return host.life() == life && way.broken() == broken;
         }
 
-        /// A member looks at all watches again when it knows of other rights. The news takes no longer than that
-        /// of a lost leader.
+        /// Checks that a watch without permission is canceled. A member rechecks all watches when permissions
+        /// change, within the same deadline as for a lost leader.
         private void requireEnd() {
             if (!watches || !isHeard()) {
                 return;
@@ -297,7 +299,7 @@ final class WatchAuthProbes {
             begin();
         }
 
-        /// However late the news: the member was without a leader at some time since this one came.
+        /// Checks that the member had no leader at some time since this watch began, however late the error arrives.
         private void requireLoss() {
             boolean wasLost = leaderless.containsKey(host) || ledSince.getOrDefault(host, 0L) >= begun;
             ReferenceLog.check(

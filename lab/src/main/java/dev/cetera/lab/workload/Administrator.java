@@ -39,7 +39,7 @@ final class Administrator {
     private static final DurationRange PAUSE = DurationRange.ofMillis(20, 600);
     private static final DurationRange IDLE = DurationRange.ofMillis(100, 400);
 
-    /// What is asked, and how.
+    /// A request and its gRPC method.
     private record Step<Q extends Message, A extends Message>(MethodDescriptor<Q, A> method, Q request) {}
 
     private final WorkloadContext context;
@@ -50,16 +50,18 @@ final class Administrator {
     private final Deque<Step<?, ?>> script = new ArrayDeque<>();
     private final List<AuthRoleGrantPermissionRequest> granted = new ArrayList<>();
 
-    /// As last asked for: a user's may be an earlier one.
+    /// The last password requested for each user. If that request failed, an earlier one still applies.
     private final Map<String, String> passwords = new HashMap<>();
 
     private int changes;
     private boolean on;
 
-    /// After the end: access control is off.
+    /// Whether auth has been disabled after the end of the run.
     private boolean done;
 
-    /// @param endpoints without root's pass
+    /// Creates the administrator.
+    ///
+    /// @param endpoints endpoints that do not add the root token
     Administrator(WorkloadContext context, Workload.Plan plan, Endpoints endpoints, RootToken pass) {
         this.context = context;
         this.plan = plan;
@@ -80,7 +82,7 @@ final class Administrator {
         return "r" + context.random().nextInt(ROLES);
     }
 
-    /// Most probably the right one.
+    /// Returns the last password requested for a user, which is usually the current one.
     String password(String user) {
         return passwords.getOrDefault(user, "");
     }
@@ -89,7 +91,7 @@ final class Administrator {
         return done;
     }
 
-    // ---- one after the other ----
+    // Request loop
 
     void begin() {
         script.add(addition(Operation.ROOT));
@@ -119,7 +121,7 @@ final class Administrator {
             done = false;
             authenticate(endpoint);
         } else if (!plan.isOver()) {
-            // The beginning is asked for until it is done: without it there is nothing to change.
+            // Retry the setup steps until they complete, because later changes depend on them.
             var first = script.peek();
             take(endpoint, first == null ? something() : first);
         } else if (!done && plan.isOpened()) {
@@ -187,7 +189,7 @@ final class Administrator {
         context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
     }
 
-    // ---- what is asked ----
+    // Request generation
 
     private Step<?, ?> something() {
         if (!on) {
@@ -261,7 +263,7 @@ final class Administrator {
                         .build());
     }
 
-    /// Such a user is to be known by a certificate alone: until it is given a password, nothing gets it a token.
+    /// Returns a step that adds a certificate-only user, who cannot get a token without a password.
     private Step<?, ?> additionWithoutPassword(String user) {
         passwords.remove(user);
         return new Step<>(
@@ -310,7 +312,7 @@ final class Administrator {
                         .build());
     }
 
-    /// Of what was granted, if anything was.
+    /// Returns a step that revokes a granted permission, or grants one if there is none.
     private Step<?, ?> revocation() {
         if (granted.isEmpty()) {
             return grant(anyRole());

@@ -60,7 +60,7 @@ final class Client {
         }
     }
 
-    /// Asks for all keys there are, until somebody says.
+    /// Reads all keys, retrying until it succeeds.
     void readAll() {
         plan.reads(1);
         tryToReadAll();
@@ -127,7 +127,7 @@ final class Client {
         }
     }
 
-    /// Reads a counter and adds one, unless it has changed since.
+    /// Reads a counter and increments it with a compare-and-swap.
     private void count(Endpoint to, ByteString counter) {
         var read = RangeRequest.newBuilder().setKey(counter).build();
         ask(to, KVGrpc.getRangeMethod(), read, _ -> {}, outcome -> {

@@ -22,7 +22,7 @@ public record DurationRange(long least, long most) {
         return of(Duration.ofMillis(least), Duration.ofMillis(most));
     }
 
-    /// Any length of it; short ones more often than long ones.
+    /// Returns a random duration in the range, skewed toward short ones.
     long any(Random random) {
         double skewed = random.nextDouble();
         return least + (long) ((most - least) * skewed * skewed);

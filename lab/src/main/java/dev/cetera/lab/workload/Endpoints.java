@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// The endpoints of all members.
 @FunctionalInterface
 public interface Endpoints {
-    /// Some way to somebody, who need not answer; null when there is nobody to ask now.
+    /// Returns a random endpoint, which may be unresponsive, or null if none is available.
     @Nullable
     Endpoint any(Random random);
 }

@@ -19,11 +19,11 @@ import java.util.Map;
 final class ErrorClassifier {
     /// The reason a request had no effect.
     enum Reason {
-        /// The member looks at the request before it tells anybody of it, and stops there.
+        /// The member rejects the request at admission, without proposing it.
         NOT_PROPOSED,
-        /// Every member comes to this when it applies the entry, before it changes anything.
+        /// Every member rejects the entry at apply time, before changing anything.
         NOTHING_APPLIED,
-        /// One or the other, depending on what was asked for; in neither case anything changes.
+        /// Either of the above, depending on the request.
         EITHER
     }
 
@@ -37,29 +37,29 @@ final class ErrorClassifier {
         NOTHING_DONE.put(Refusal.DUPLICATE_KEY, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.INVALID_SORT_OPTION, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.REQUEST_TOO_LARGE, Reason.NOT_PROPOSED);
-        // The queue of what is committed and not yet applied is too long.
+        // Too many entries are committed but not yet applied.
         NOTHING_DONE.put(Refusal.TOO_MANY_REQUESTS, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.NO_MEMORY, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.NOT_SUPPORTED_FOR_LEARNER, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.NOT_CAPABLE, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.TXN_NEEDS_NEWER_CLUSTER, Reason.NOT_PROPOSED);
-        // Said before anything else to whom asks for it in the metadata. Renewals are another matter, see below.
+        // Returned up front to calls whose metadata requires a leader. Renewals are an exception; see below.
         NOTHING_DONE.put(Refusal.NO_LEADER, Reason.NOT_PROPOSED);
-        // Of a request to hand on leadership.
+        // Errors of MoveLeader.
         NOTHING_DONE.put(Refusal.NOT_LEADER, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.BAD_TRANSFEREE, Reason.NOT_PROPOSED);
 
-        // An operation without content, at once; ignore_value and ignore_lease of an absent key, when applied.
+        // At admission for an empty operation; at apply time for ignore_value or ignore_lease on a missing key.
         NOTHING_DONE.put(Refusal.KEY_NOT_FOUND, Reason.EITHER);
-        // Of reads at once; of compactions, and of reads inside of transactions, before the first write of those.
+        // Immediately for reads; at apply time, before any write, for compactions and for reads in transactions.
         NOTHING_DONE.put(Refusal.COMPACTED, Reason.EITHER);
         NOTHING_DONE.put(Refusal.FUTURE_REVISION, Reason.EITHER);
         NOTHING_DONE.put(Refusal.LEASE_TTL_TOO_LARGE, Reason.EITHER);
         NOTHING_DONE.put(Refusal.LEASE_NOT_FOUND, Reason.NOTHING_APPLIED);
         NOTHING_DONE.put(Refusal.LEASE_EXISTS, Reason.NOTHING_APPLIED);
-        // While the alarm is raised, what would change something is passed over.
+        // Mutations are skipped while the alarm is active.
         NOTHING_DONE.put(Refusal.CORRUPT, Reason.NOTHING_APPLIED);
-        // A member asks before it tells anybody, and each one does when it applies the entry.
+        // Auth is checked at admission, and again by every member at apply time.
         NOTHING_DONE.put(Refusal.USER_EMPTY, Reason.EITHER);
         NOTHING_DONE.put(Refusal.INVALID_TOKEN, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.PERMISSION_DENIED, Reason.EITHER);
@@ -68,7 +68,7 @@ final class ErrorClassifier {
         NOTHING_DONE.put(Refusal.AUTH_NOT_ENABLED, Reason.EITHER);
         NOTHING_DONE.put(Refusal.AUTH_FAILED, Reason.EITHER);
         NOTHING_DONE.put(Refusal.NO_PASSWORD_USER, Reason.EITHER);
-        // What maintenance says for the like before it does anything.
+        // The Maintenance service's forms of these errors, returned before it does any work.
         NOTHING_DONE.put(Refusal.RAW_USER_EMPTY, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.RAW_PERMISSION_DENIED, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.RAW_USER_NOT_FOUND, Reason.NOT_PROPOSED);
@@ -82,22 +82,22 @@ final class ErrorClassifier {
         NOTHING_DONE.put(Refusal.ROLE_NOT_FOUND, Reason.NOTHING_APPLIED);
         NOTHING_DONE.put(Refusal.ROLE_NOT_GRANTED, Reason.NOTHING_APPLIED);
         NOTHING_DONE.put(Refusal.PERMISSION_NOT_GRANTED, Reason.NOTHING_APPLIED);
-        // Not for what needs space, see below.
+        // Requests that need space are an exception; see below.
         NOTHING_DONE.put(Refusal.NO_SPACE, Reason.EITHER);
     }
 
     private ErrorClassifier() {}
 
-    /// The table, for its test.
+    /// Returns the table. Visible for testing.
     static Map<Refusal, Reason> nothingDone() {
         return Collections.unmodifiableMap(NOTHING_DONE);
     }
 
-    /// What came of a request that ended so.
+    /// Returns the outcome of a request that failed with the given status.
     static Outcome of(Message request, Status status) {
         String text = status.getDescription() == null ? "" : status.getDescription();
         if (status.getCause() instanceof ConnectException notConnected) {
-            // There was no connection to send it on.
+            // The request was never sent.
             return new Outcome.Refused(status.getCode(), "never sent: " + notConnected.getMessage());
         }
         for (var refusal : NOTHING_DONE.keySet()) {
@@ -110,10 +110,10 @@ final class ErrorClassifier {
 
     private static boolean mayBeDoneInSpite(Refusal refusal, Message request) {
         return switch (refusal) {
-            // What finds too little space only when it is applied is applied all the same, and answered with this.
+            // A request that exceeds the quota only at apply time is still applied, but returns this error.
             case NO_SPACE ->
                 request instanceof PutRequest || request instanceof TxnRequest || request instanceof LeaseGrantRequest;
-            // A member that passed the renewal on to the leader, and heard nothing, looks for the next leader.
+            // The member may have forwarded the renewal to a leader that never responded.
             case NO_LEADER -> request instanceof LeaseKeepAliveRequest;
             default -> false;
         };

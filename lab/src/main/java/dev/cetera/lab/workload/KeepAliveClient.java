@@ -17,8 +17,8 @@ final class KeepAliveClient {
     private static final DurationRange BETWEEN_RENEWALS = DurationRange.ofMillis(50, 3_000);
     private static final int RENEWALS = 8;
 
-    /// One in so many asks more often, and for longer than a member takes requests before it looks whether their
-    /// answers were taken.
+    /// One in this many clients renews rapidly, and sends more requests than a member accepts before it checks that
+    /// responses are being read.
     private static final int ONCE_EAGER = 6;
 
     private static final DurationRange BETWEEN_EAGER_RENEWALS = DurationRange.ofMillis(50, 500);
@@ -75,13 +75,13 @@ final class KeepAliveClient {
         current.renew();
     }
 
-    /// What came of a renewal.
+    /// Records the outcome of a renewal and schedules the next one.
     private void done(Recorder.Entry renewal, Outcome outcome) {
         context.recorder().ended(renewal, outcome);
         if (outcome instanceof Outcome.Answered(Message response)) {
             context.lore().hear(request, response);
             if (response instanceof LeaseKeepAliveResponse told && told.getTTL() <= 0) {
-                // The lease is no more. Asking once again must not bring it back.
+                // The lease is gone. One more renewal checks that it does not come back.
                 left = Math.min(left, 1);
             }
             goOn(between);
@@ -118,7 +118,7 @@ final class KeepAliveClient {
             renewal = asked;
             call.sendMessage(request);
             if (left == 0 && context.once(2)) {
-                asksNoMore = true; // and is answered all the same
+                asksNoMore = true; // the last renewal must still get a response
                 call.halfClose();
             }
             context.stage().in(context.profile().patience().any(context.random()), () -> {
@@ -130,7 +130,7 @@ final class KeepAliveClient {
             });
         }
 
-        /// There are no more renewals.
+        /// Ends the stream after the last renewal.
         void leave() {
             if (!closed) {
                 close();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// key/a key/b key/c ...     everything else
 /// ```
 final class Keyspace {
-    /// As the end of a range: no end. As a key: the first of all.
+    /// The zero byte: unbounded as a range end, and the smallest key as a key.
     static final ByteString OPEN = ByteString.copyFrom(new byte[] {0});
 
     private static final ByteString PREFIX = ByteString.copyFromUtf8("key/");
@@ -21,7 +21,7 @@ final class Keyspace {
     private static final ByteString LONGEST = PREFIX.concat(ByteString.copyFromUtf8("c".repeat(300)));
     private static final ByteString HIGHEST = PREFIX.concat(ByteString.copyFrom(new byte[] {(byte) 0xff}));
 
-    /// Keys from `key` up to `end`, as requests say it: no end means that key alone.
+    /// A key range as encoded in requests. An empty `end` selects only `key`.
     record Range(ByteString key, ByteString end) {
         boolean covers(ByteString other) {
             if (end.isEmpty()) {
@@ -64,7 +64,7 @@ final class Keyspace {
         return ByteString.copyFromUtf8("counter/" + random.nextInt(profile.counters()));
     }
 
-    /// Keys that may be written; counters never.
+    /// Returns a random range for writes, which never includes a counter.
     Range writable() {
         return switch (random.nextInt(10)) {
             case 0 -> new Range(PREFIX, PREFIX_END);
@@ -74,7 +74,7 @@ final class Keyspace {
         };
     }
 
-    /// Keys that are only looked at.
+    /// Returns a random range for reads.
     Range any() {
         return switch (random.nextInt(10)) {
             case 0, 1 -> new Range(OPEN, OPEN);
@@ -84,13 +84,13 @@ final class Keyspace {
         };
     }
 
-    /// A range without keys: its end is not behind its beginning.
+    /// Returns an empty range, whose end equals its start.
     Range nothing() {
         var key = key();
         return new Range(key, key);
     }
 
-    /// From the smaller to the larger, with it or without.
+    /// Returns the range from the smaller key to the larger, randomly including or excluding the larger.
     private Range between(ByteString a, ByteString b) {
         var first = compare(a, b) < 0 ? a : b;
         var last = compare(a, b) < 0 ? b : a;
@@ -98,7 +98,7 @@ final class Keyspace {
         return new Range(first, isWithout ? last : last.concat(OPEN));
     }
 
-    /// One that was never written, or now and then the empty one; mostly small.
+    /// Returns a unique and usually small value, or occasionally the empty one.
     ByteString value() {
         if (random.nextInt(40) == 0) {
             return ByteString.EMPTY;
@@ -111,12 +111,12 @@ final class Keyspace {
         return ByteString.copyFromUtf8(value.toString());
     }
 
-    /// Of the value with that number.
+    /// Returns the prefix of the value with the given number.
     private static String beginning(long number) {
         return (number % 4 == 0 ? "é" : "v") + number;
     }
 
-    /// What a value that was read may be compared with: itself mostly.
+    /// Returns a value for a compare, usually the observed one.
     ByteString like(@Nullable ByteString seen) {
         return seen != null && random.nextInt(4) != 0
                 ? seen

@@ -20,7 +20,7 @@ import java.util.TreeSet;
 /// The state that clients have observed, used to generate relevant requests: existing or recently compacted revisions,
 /// leases that may be live, and the last seen key-values. It only guides random choices; no check depends on it.
 final class ObservedState {
-    /// How far back, or ahead, revisions are asked for.
+    /// The maximum distance of a requested revision from the newest one.
     private static final int NEAR = 30;
 
     private static final int MEMBERS = 16;
@@ -38,7 +38,7 @@ final class ObservedState {
         this.random = random;
     }
 
-    // ---- what is heard ----
+    // Recording responses
 
     void hear(Message request, Message response) {
         var header = response.getDescriptorForType().findFieldByName("header");
@@ -74,7 +74,7 @@ final class ObservedState {
         }
     }
 
-    /// A deleted key has version 0, as an absent one has.
+    /// Records a key-value. A deleted key has version 0, like an absent one.
     private void see(KeyValue kv) {
         newest = Math.max(newest, kv.getModRevision());
         seen.merge(kv.getKey(), kv, (before, now) -> now.getModRevision() >= before.getModRevision() ? now : before);
@@ -88,29 +88,29 @@ final class ObservedState {
         }
     }
 
-    // ---- what is asked for ----
+    // Choosing request parameters
 
-    /// The store has come to a revision, which need not be told by any answer.
+    /// Records a revision that no response may have reported.
     void reached(long revision) {
         newest = Math.max(newest, revision);
     }
 
-    /// The newest revision that anybody was told of.
+    /// Returns the newest observed revision.
     long newest() {
         return newest;
     }
 
-    /// The newest revision that may have been compacted.
+    /// Returns the newest revision that may have been compacted.
     long compacted() {
         return compacted;
     }
 
-    /// A key as it was when somebody saw it last.
+    /// Returns the last observed key-value of a key.
     KeyValue seen(ByteString key) {
         return seen.getOrDefault(key, KeyValue.newBuilder().setKey(key).build());
     }
 
-    /// One near the present; sometimes just where the past ends, rarely one that is gone or still to come.
+    /// Returns a recent revision, sometimes the compacted revision, and rarely an unreadable or future one.
     long someRevision() {
         return switch (random.nextInt(12)) {
             case 0 -> Math.max(1, compacted);
@@ -120,17 +120,17 @@ final class ObservedState {
         };
     }
 
-    /// One that exists or existed.
+    /// Returns a recent revision, which may have been compacted.
     long past() {
         return Math.max(1, newest - random.nextInt(NEAR));
     }
 
-    /// One that is still to come, soon.
+    /// Returns a revision in the near future.
     long future() {
         return newest + 2 + random.nextInt(NEAR);
     }
 
-    /// A lease that was granted, or - rarely, or when none was - one that may never have been.
+    /// Returns a granted lease. Rarely, or if there is none, returns an ID that may never have been granted.
     long someLease() {
         if (leases.isEmpty() || random.nextInt(25) == 0) {
             return chosenLease();
@@ -138,12 +138,12 @@ final class ObservedState {
         return leases.get(random.nextInt(leases.size()));
     }
 
-    /// A lease's id of a client's own choice; few, so that clients choose the same.
+    /// Returns a client-chosen lease ID, from a small range so that clients collide.
     long chosenLease() {
         return 1 + random.nextLong(2L * leasesKept);
     }
 
-    /// One of the members that have answered; 0 when none has.
+    /// Returns the ID of a member that has responded, or 0 if none has.
     long someMember() {
         return members.isEmpty() ? 0 : List.copyOf(members).get(random.nextInt(members.size()));
     }

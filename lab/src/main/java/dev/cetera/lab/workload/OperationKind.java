@@ -24,12 +24,12 @@ public enum OperationKind {
     PUT,
     DELETE,
     TXN,
-    /// A read of a counter and a transaction that raises it by one, unless it has changed since.
+    /// A read of a counter, followed by a compare-and-swap that increments it.
     COUNT,
     RANGE,
     COMPACT,
     GRANT,
-    /// Renewals over a stream, for a while.
+    /// A series of renewals on one stream.
     KEEP_ALIVE,
     TIME_TO_LIVE,
     LEASES,
@@ -43,12 +43,12 @@ public enum OperationKind {
     MEMBERS,
     MOVE_LEADER,
 
-    /// Anything about users, roles, permissions and tokens.
+    /// Any request of the Auth service.
     ACCOUNT;
 
-    /// What a request is an example of; a count shows as its range and its transaction.
+    /// Returns the kind of a request. A `COUNT` appears as a `RANGE` and a `TXN`.
     ///
-    /// @throws IllegalArgumentException for a request that no workload makes
+    /// @throws IllegalArgumentException if no workload sends such a request
     public static OperationKind of(Message request) {
         return switch (request) {
             case PutRequest _ -> PUT;

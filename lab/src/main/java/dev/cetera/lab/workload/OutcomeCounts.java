@@ -12,10 +12,10 @@ import java.util.TreeSet;
 /// @param legs the number of streams that those watches used
 /// @param events the number of events on all streams
 public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs, long events) {
-    /// That nothing was done.
+    /// The empty counts.
     public static final OutcomeCounts NONE = new OutcomeCounts(new EnumMap<>(OperationKind.class), 0, 0, 0);
 
-    /// Calls of one kind; those under way are in none of the numbers.
+    /// The outcomes of one kind of call. Calls in flight are not counted.
     public record Row(int answered, int refused, int unknown) {
         static Row of(Outcome outcome) {
             return switch (outcome) {
@@ -36,7 +36,7 @@ public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs,
         rows = Collections.unmodifiableMap(ordered);
     }
 
-    /// Of both together.
+    /// Returns the sum of both counts.
     public OutcomeCounts plus(OutcomeCounts other) {
         var sum = new EnumMap<OperationKind, Row>(OperationKind.class);
         var kinds = new TreeSet<>(rows.keySet());
@@ -47,12 +47,12 @@ public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs,
         return new OutcomeCounts(sum, watches + other.watches, legs + other.legs, events + other.events);
     }
 
-    /// Of a kind, all 0 if it never occurred.
+    /// Returns the counts of one kind, all 0 if it never occurred.
     public Row row(OperationKind kind) {
         return rows.getOrDefault(kind, new Row(0, 0, 0));
     }
 
-    /// Of all kinds together.
+    /// Returns the sum over all kinds.
     public Row total() {
         return rows.values().stream().reduce(new Row(0, 0, 0), Row::plus);
     }

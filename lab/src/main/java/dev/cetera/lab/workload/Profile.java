@@ -39,31 +39,30 @@ public record Profile(
         Progress progress,
         PastInTxns pastInTxns,
         int users) {
-    /// What the answer to a request for progress on a watch stream is worth.
+    /// The guarantee given by the response to a watch progress request.
     public enum Progress {
-        /// All watches of the stream have been told of everything up to its revision: they may resume from
-        /// there. Ours, and etcd from 3.4.25 on.
+        /// All watches on the stream have received every event up to the response's revision and may resume
+        /// from it. Holds for Cetera, and for etcd since 3.4.25.
         BOOKMARK,
-        /// Only what the member's revision is: it neither stands in the history nor do watches resume from
-        /// there.
+        /// The response reports only the member's revision. It is not recorded in the history, and watches do
+        /// not resume from it.
         RUMOUR
     }
 
-    /// Whether transactions that may write read the past, too.
+    /// Whether transactions that may write also read past revisions.
     public enum PastInTxns {
         READ,
-        /// Such a transaction is to be refused when the revision is compacted, or still to come. In a cluster
-        /// of real etcds only the member that was asked refuses it: the others pass over its reads and carry
-        /// out the rest, and from then on hold something else. And one that only compares is answered from what
-        /// the member has, old as that may be. That is not what clients are to find out again each time.
+        /// Avoids two known etcd bugs. If such a transaction reads a compacted or future revision, only the
+        /// member that received it rejects it; the others skip the reads, apply the writes and diverge. Also, a
+        /// transaction with only compares is served from possibly stale local state.
         LEFT_ALONE
     }
 
-    /// Longer than anybody waits for the end of all calls.
+    /// A timeout longer than any wait for calls to complete.
     private static final DurationRange NO_END = DurationRange.ofMillis(3_600_000, 3_600_000);
 
     public Profile {
-        // In the order of the kinds: the order of other maps is another one in each process.
+        // Use an EnumMap, because the iteration order of other maps varies between processes.
         var ordered = new EnumMap<OperationKind, Integer>(OperationKind.class);
         ordered.putAll(shares);
         shares = Collections.unmodifiableMap(ordered);
@@ -81,7 +80,7 @@ public record Profile(
         }
     }
 
-    /// With transactions that read the past, and without users.
+    /// Creates a profile whose transactions read past revisions and that has no users.
     public Profile(
             int clients,
             int watchers,
@@ -114,8 +113,7 @@ public record Profile(
                 0);
     }
 
-    /// A bit of everything that leaves members where they are and what they are: no operators. The numbers
-    /// vary.
+    /// Returns a randomized mix of all key and lease operations, without administrative ones.
     public static Profile usual(Random random) {
         var shares = new EnumMap<OperationKind, Integer>(OperationKind.class);
         shares.put(OperationKind.PUT, 24);
@@ -133,7 +131,7 @@ public record Profile(
                 2 + random.nextInt(5),
                 2 + random.nextInt(6),
                 1 + random.nextInt(3),
-                // A dozen, so that clients meet; or so many that an index of them has three levels.
+                // Either about a dozen keys, so that clients contend, or enough for a three-level index.
                 random.nextInt(8) < 7 ? 4 + random.nextInt(9) : 60 + random.nextInt(30),
                 2,
                 4,
@@ -146,7 +144,7 @@ public record Profile(
                 Progress.BOOKMARK);
     }
 
-    /// One of the kinds, as often as its share says.
+    /// Returns a random operation kind, weighted by its share.
     OperationKind any(Random random) {
         int place = random.nextInt(
                 shares.values().stream().mapToInt(Integer::intValue).sum());
@@ -159,7 +157,7 @@ public record Profile(
         throw new IllegalStateException("the shares have changed: " + shares);
     }
 
-    /// With a bit of what operators do as well.
+    /// Returns a copy that adds a small share of administrative operations.
     public Profile withOperators() {
         return with(OperationKind.STATUS, 1)
                 .with(OperationKind.HASH_KV, 1)
@@ -170,7 +168,7 @@ public record Profile(
                 .with(OperationKind.MOVE_LEADER, 1);
     }
 
-    /// With another share of a kind; 0 for none.
+    /// Returns a copy with a different share for one kind; 0 disables it.
     public Profile with(OperationKind kind, int share) {
         var changed = new EnumMap<OperationKind, Integer>(OperationKind.class);
         changed.putAll(shares);
@@ -178,23 +176,23 @@ public record Profile(
         return with(patience, changed, progress, pastInTxns, users);
     }
 
-    /// With another worth of the answers to requests for progress.
+    /// Returns a copy with a different progress guarantee.
     public Profile with(Progress worth) {
         return with(patience, shares, worth, pastInTxns, users);
     }
 
-    /// Without what moves leaders or has a member write its file anew, and with endless patience.
+    /// Returns a copy without leadership transfers, defragmentation or call timeouts.
     Profile inPeace() {
         var still = with(OperationKind.MOVE_LEADER, 0).with(OperationKind.DEFRAGMENT, 0);
         return with(NO_END, still.shares, progress, pastInTxns, users);
     }
 
-    /// Without all that etcd 3.4 as Debian has it gets wrong, and 3.3 before it.
+    /// Returns a copy that avoids the known bugs of etcd 3.3 and Debian's etcd 3.4.
     public Profile forEtcd() {
         return with(patience, shares, Progress.RUMOUR, PastInTxns.LEFT_ALONE, users);
     }
 
-    /// With so many users whose rights change.
+    /// Returns a copy with the given number of users whose permissions change.
     public Profile withUsers(int some) {
         return with(patience, shares, progress, pastInTxns, some);
     }

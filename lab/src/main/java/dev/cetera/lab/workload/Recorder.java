@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Records the history as the workload runs.
 final class Recorder {
-    /// A call that was made.
+    /// One recorded call.
     static final class Entry {
         private final int number;
         private final int client;
@@ -49,7 +49,7 @@ final class Recorder {
         }
     }
 
-    /// A watch, from its first stream on.
+    /// One recorded watch, with all its streams.
     static final class WatchEntry {
         private final int number;
         private final List<StreamEntry> legs = new ArrayList<>();
@@ -78,7 +78,7 @@ final class Recorder {
         }
     }
 
-    /// In the place of a client, for what none of them did.
+    /// The client number of synthetic operations.
     private static final int NOBODY = -1;
 
     private final Scheduler scheduler;
@@ -92,19 +92,21 @@ final class Recorder {
         this.scheduler = scheduler;
     }
 
-    // ---- calls ----
+    // Calls
 
-    /// A number for somebody who makes one call after another.
+    /// Allocates a number for a sequential client.
     int newClient() {
         return clients++;
     }
 
-    /// On root's account.
+    /// Records a call made as root.
     Entry called(int client, String member, Message request) {
         return called(client, Operation.ROOT, member, request);
     }
 
-    /// @param user whose token the member is shown; empty for none
+    /// Records a call.
+    ///
+    /// @param user the user whose token is sent; empty for none
     Entry called(int client, String user, String member, Message request) {
         var entry = new Entry(entries.size(), client, user, member, request, scheduler.now());
         entries.add(entry);
@@ -121,7 +123,7 @@ final class Recorder {
         underWay--;
     }
 
-    /// A lease is gone. It stands in the history as if somebody had asked for it just then.
+    /// Records the end of a lease as a synthetic keep-alive that finds it missing.
     void leaseEnded(long lease) {
         var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
         var entry = new Entry(entries.size(), NOBODY, Operation.ROOT, "the log", request, scheduler.now());
@@ -131,12 +133,12 @@ final class Recorder {
         entries.add(entry);
     }
 
-    /// Calls without an outcome yet.
+    /// Returns the number of calls in flight.
     int underWay() {
         return underWay;
     }
 
-    // ---- watches ----
+    // Watches
 
     WatchEntry watch() {
         var watch = new WatchEntry(watches.size());
@@ -150,12 +152,14 @@ final class Recorder {
         return leg;
     }
 
-    /// @param at when it came, which may be a while ago
+    /// Records a watch response.
+    ///
+    /// @param at its arrival time, which may be in the past
     void told(StreamEntry leg, long at, WatchResponse response) {
         leg.told.add(new Watch.TimedResponse(at, response));
     }
 
-    /// A response that belongs to no watch that was ever asked for.
+    /// Records a response that belongs to no requested watch.
     void stray(String member, WatchResponse response) {
         strays.add(member + ": " + response);
     }
@@ -164,9 +168,11 @@ final class Recorder {
         leg.end = end;
     }
 
-    // ---- what came of it ----
+    // Results
 
-    /// @throws IllegalStateException when members have said what no history can hold
+    /// Checks that every watch response belonged to a watch.
+    ///
+    /// @throws IllegalStateException if one did not, which a history cannot represent
     void requireNoStrays() {
         if (!strays.isEmpty()) {
             throw new IllegalStateException(

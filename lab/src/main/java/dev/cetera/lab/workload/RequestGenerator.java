@@ -34,7 +34,7 @@ final class RequestGenerator {
         this.random = random;
     }
 
-    /// True once in `of` times.
+    /// Returns true with probability `1 / of`.
     private boolean once(int of) {
         return random.nextInt(of) == 0;
     }
@@ -106,7 +106,7 @@ final class RequestGenerator {
         }
     }
 
-    /// Near the present, so that watches and reads of the past meet it.
+    /// Returns a compaction of a recent revision, so that it affects watches and historical reads.
     CompactionRequest compaction() {
         return CompactionRequest.newBuilder()
                 .setRevision(once(6) ? observedState.someRevision() : observedState.past())
@@ -134,7 +134,7 @@ final class RequestGenerator {
                 .build();
     }
 
-    /// Lists alarms, or takes back the one for lack of space.
+    /// Returns a request that lists alarms or disarms NOSPACE.
     AlarmRequest alarm() {
         return once(3)
                 ? AlarmRequest.newBuilder()

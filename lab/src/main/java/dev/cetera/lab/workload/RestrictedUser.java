@@ -24,7 +24,9 @@ final class RestrictedUser {
     private final int number;
     private String token = "";
 
-    /// @param endpoints without root's pass
+    /// Creates the user's client.
+    ///
+    /// @param endpoints endpoints that do not add the root token
     RestrictedUser(
             WorkloadContext context,
             Workload.Plan plan,

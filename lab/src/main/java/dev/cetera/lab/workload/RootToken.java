@@ -25,35 +25,38 @@ final class RootToken implements ClientInterceptor {
         return ClientInterceptors.intercept(channel, this);
     }
 
-    /// Empty for none.
+    /// Returns the token, or an empty string if there is none.
     String token() {
         return token;
     }
 
-    /// @param fresh empty when none is given
+    /// Replaces the token.
+    ///
+    /// @param fresh the new token; empty if none was issued
     void renew(String fresh) {
         token = fresh;
         wanted = false;
     }
 
-    /// Whether somebody was turned away who would not have been with a good token.
+    /// Returns whether a call has failed for lack of a valid token.
     boolean isWanted() {
         return wanted;
     }
 
-    /// Somebody who came as root was told this.
+    /// Records the error of a call made as root.
     void told(String text) {
         wanted |= isForAToken(text) || isDenial(text);
     }
 
-    /// Root is denied nothing. A watch gets the error as Go prints it, and at release 3.3 always that of a denial.
+    /// Returns whether the error is an auth denial, which for root implies a bad token. A watch receives the error
+    /// in Go's format, and at release 3.3 it is always "permission denied".
     static boolean isDenial(String text) {
         return text.startsWith("rpc error: ")
                 || text.endsWith(Refusal.PERMISSION_DENIED.text())
                 || text.equals(Refusal.RAW_PERMISSION_DENIED.text());
     }
 
-    /// Whether somebody with another token might be told something else.
+    /// Returns whether the error reports a missing or invalid token.
     static boolean isForAToken(String text) {
         return Stream.of(Refusal.INVALID_TOKEN, Refusal.USER_EMPTY)
                 .anyMatch(refusal ->

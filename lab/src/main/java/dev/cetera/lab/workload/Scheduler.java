@@ -3,7 +3,7 @@ package dev.cetera.lab.workload;
 /// The clock and executor of a workload. It runs everything sequentially: the tasks passed to [#in], and the callbacks
 /// of all calls made through the workload's [Endpoints].
 public interface Scheduler {
-    /// Nanoseconds since some moment; never falls.
+    /// Returns monotonic nanoseconds since an arbitrary origin.
     long now();
 
     /// Runs `what` once, in `delayNanos` (at least 0) from now, and never before this method has returned.

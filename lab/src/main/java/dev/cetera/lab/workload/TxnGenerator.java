@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 /// puts a key does not put it again or delete it, which etcd would reject, except in an occasional transaction that is
 /// meant to be rejected.
 final class TxnGenerator {
-    /// Transactions inside of transactions inside of transactions.
+    /// The maximum nesting depth below the outermost transaction.
     private static final int DEPTH = 2;
 
-    /// Operations that one may have.
+    /// The server's limit on operations per transaction.
     private static final int MOST_OPS = 128;
 
     private static final CompareResult[] RESULTS = {
@@ -49,12 +49,12 @@ final class TxnGenerator {
         this.random = random;
     }
 
-    /// What a branch, and those around it, write already.
+    /// The keys that a branch and its enclosing branches already write.
     private static final class Writes {
         final TreeSet<ByteString> puts = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
         final List<Keyspace.Range> deletes = new ArrayList<>();
 
-        /// What the other branch of the same transaction puts, and this one may put as well.
+        /// The keys that the sibling branch puts, which this branch may also put.
         final TreeSet<ByteString> shared = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
 
         boolean admitPut(ByteString key) {
@@ -81,7 +81,7 @@ final class TxnGenerator {
         };
     }
 
-    /// One that adds one to a counter unless it has been changed since it was read.
+    /// Returns a transaction that increments a counter unless it was modified since it was read.
     static TxnRequest raise(ByteString counter, long modified, long value) {
         return TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
@@ -95,7 +95,7 @@ final class TxnGenerator {
                 .build();
     }
 
-    /// One put, and something that makes all of it impossible.
+    /// Returns a transaction with one valid put and a defect that makes the whole request invalid.
     private TxnRequest malformed() {
         var key = keys.key();
         var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(requests.put(key)));
@@ -118,7 +118,7 @@ final class TxnGenerator {
         return txn.build();
     }
 
-    /// One that only asks whether something is so.
+    /// Returns a transaction with only a compare.
     private TxnRequest question() {
         return TxnRequest.newBuilder().addCompare(compare()).build();
     }
@@ -135,13 +135,15 @@ final class TxnGenerator {
             txn.addFailure(read());
         }
         if (random.nextInt(3) == 0) {
-            // One that may be answered from the past doesn't let the others be.
+            // One serializable range must not make the whole transaction serializable.
             txn.addSuccess(newest(true)).addSuccess(newest(false));
         }
         return txn.build();
     }
 
-    /// @param failure what the other branch has to heed, once the first is complete
+    /// Returns a transaction that may write.
+    ///
+    /// @param failure supplies the writes that constrain the failure branch, once the success branch is complete
     private TxnRequest txn(Writes success, Supplier<Writes> failure, int depth) {
         var txn = TxnRequest.newBuilder();
         for (int i = random.nextInt(3); i > 0; i--) {
@@ -157,8 +159,8 @@ final class TxnGenerator {
         return txn.build();
     }
 
-    /// A transaction in a branch: what either branch of it writes counts for all around it. Its branches may
-    /// put the same key, for only one of them is carried out.
+    /// Returns a nested transaction. The writes of both its branches count for the enclosing ones. Its branches may
+    /// put the same key, because only one of them runs.
     private TxnRequest inner(Writes writes, int depth) {
         var before = new TreeSet<>(writes.puts);
         var txn = txn(
@@ -205,7 +207,7 @@ final class TxnGenerator {
         return RequestOp.newBuilder().setRequestRange(requests.range()).build();
     }
 
-    /// A read of all keys as they are.
+    /// Returns a read of all keys at the current revision.
     private static RequestOp newest(boolean serializable) {
         return RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder()
@@ -215,7 +217,7 @@ final class TxnGenerator {
                 .build();
     }
 
-    /// A read in a transaction that may write.
+    /// Returns a read for a transaction that may write.
     private RequestOp readBeside() {
         var range = requests.range();
         return pastInTxns == PastInTxns.READ

@@ -30,13 +30,13 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
         this.then = then;
     }
 
-    /// Whether a member is to refuse when it knows of no leader: a stream perhaps only after a while.
+    /// Whether a member without a leader must reject the call. A stream may be rejected only after a delay.
     enum Leader {
         REQUIRED,
         WAITED_FOR
     }
 
-    /// Also says whose the call is.
+    /// Returns the call's headers, including the auth token if there is one.
     static Metadata headers(Leader leader, String token) {
         var headers = headers(leader);
         if (!token.isEmpty()) {
@@ -53,11 +53,11 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
         return headers;
     }
 
-    /// Makes the call.
+    /// Starts the call.
     ///
-    /// @param each is given every response
-    /// @param then is told once what came of it, perhaps before this method returns; the response that counts
-    ///             is the last
+    /// @param each receives every response
+    /// @param then receives the outcome exactly once, possibly before this method returns; a successful outcome
+    ///     holds the last response
     static <Q extends Message, A extends Message> UnaryCall<Q, A> begin(
             Channel channel,
             MethodDescriptor<Q, A> method,
@@ -75,7 +75,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
         return unaryCall;
     }
 
-    /// Ends it without an answer, if it has not ended.
+    /// Cancels the call with an unknown outcome, unless it has ended.
     void giveUp() {
         if (!over) {
             end(new Outcome.Unknown("given up"));

@@ -25,9 +25,9 @@ final class WatchClient {
     private static final DurationRange BETWEEN_WHIMS = DurationRange.ofMillis(50, 3_000);
     private static final DurationRange LAG = DurationRange.ofMillis(20, 1_000);
 
-    /// At the end, when nothing more is to come: how often to ask how far all are, and how many questions may stay
-    /// unanswered before going elsewhere. For some seconds a member may be silent that reads a long past, in which
-    /// nothing concerns anybody here.
+    /// The interval between progress requests at the end of the run. The next constant is how many may go
+    /// unanswered before the client switches members: a member can be silent for seconds while it scans history
+    /// that matches no watch.
     private static final long LAST_QUESTIONS_NANOS = 300_000_000;
 
     private static final int MOST_UNANSWERED = 100;
@@ -42,10 +42,10 @@ final class WatchClient {
 
     /// The purpose of a watch client.
     enum Mode {
-        /// Watches of all sorts.
+        /// Randomized watches.
         VARIED,
-        /// One watch of everything that ever happens, read at once and not ended by the client: whoever judges
-        /// the history needs not guess so much.
+        /// A single watch of all keys from the first revision, read promptly and never canceled. It reduces the
+        /// guessing in the linearizability search.
         WITNESS
     }
 
@@ -62,7 +62,7 @@ final class WatchClient {
         context.stage().in(BETWEEN_WHIMS.any(context.random()), this::whim);
     }
 
-    /// Every watch that was not ended runs, and - as far as can be known - has been told of everything.
+    /// Returns whether every open watch is running and, as far as can be known, has received all events.
     boolean isSettled() {
         return watches.stream().allMatch(watch -> watch.isEnded() || isSettled(watch));
     }
@@ -74,7 +74,7 @@ final class WatchClient {
         };
     }
 
-    // ---- streams ----
+    // Streams
 
     private void connect() {
         var endpoint = context.doors().any(context.random());
@@ -92,7 +92,7 @@ final class WatchClient {
         }
     }
 
-    /// The stream is gone; those that go on do so on the next.
+    /// Handles the loss of the stream. Open watches resume on the next one.
     private void disconnected() {
         stream = null;
         watches.forEach(WatchState::broken);
@@ -101,7 +101,7 @@ final class WatchClient {
         context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::connect);
     }
 
-    /// Begins watches for those that have ended.
+    /// Starts new watches to replace those that have ended.
     private void fill() {
         while (!plan.isOver() && watches.size() < size) {
             var wanted = switch (mode) {
@@ -116,7 +116,7 @@ final class WatchClient {
         }
     }
 
-    // ---- what it likes ----
+    // Random actions
 
     private void whim() {
         if (plan.isOver()) {
@@ -156,7 +156,8 @@ final class WatchClient {
         }
     }
 
-    /// Whoever has only watches that wait for the future is not answered, and is settled: it does not ask.
+    /// Requests progress until all watches are settled. Watches of future revisions would get no response, but they
+    /// already count as settled.
     private void askForTheRest() {
         if (stream != null && !isSettled()) {
             if (stream.unanswered == MOST_UNANSWERED) {
@@ -169,7 +170,7 @@ final class WatchClient {
         }
     }
 
-    /// From the first revision on, or the first that there still is.
+    /// Returns a watch of all keys from the oldest revision not known to be compacted.
     private WatchCreateRequest everything() {
         return WatchCreateRequest.newBuilder()
                 .setKey(Keyspace.OPEN)
@@ -202,20 +203,20 @@ final class WatchClient {
         return wanted.build();
     }
 
-    /// One stream, read by hand: a response at a time, and the next one when it is wanted.
+    /// One watch stream with manual flow control, read one response at a time.
     private final class Stream extends ClientCall.Listener<WatchResponse> {
         private final Endpoint endpoint;
         private final ClientCall<WatchRequest, WatchResponse> call;
 
-        /// Asked for and not there yet, in the order in which they will be.
+        /// The watches whose creation is pending, in request order.
         private final Deque<WatchState> awaited = new ArrayDeque<>();
 
-        /// All that were ever there, even those that have ended: what comes for these is told, too.
+        /// All watches created on this stream. Ended ones are kept, so that late responses to them are recorded too.
         private final Map<Long, WatchState> byId = new TreeMap<>();
 
         private long heard;
 
-        /// Questions since anything was heard, of those that are asked at the end.
+        /// The number of final progress requests sent since the last response.
         private int unanswered;
 
         private long ids;
@@ -233,7 +234,7 @@ final class WatchClient {
             }
         }
 
-        /// Ends it from this side.
+        /// Cancels the stream.
         void drop() {
             close();
             call.cancel("the client looks elsewhere", null);
@@ -244,10 +245,10 @@ final class WatchClient {
             disconnected();
         }
 
-        // ---- requests ----
+        // Requests
 
         void create(WatchState watch) {
-            // Members of etcd 3.3 choose all ids themselves.
+            // etcd 3.3 members ignore a client-chosen watch ID.
             long id = context.once(6) ? 100 + ids++ : 0;
             awaited.add(watch);
             send(WatchRequest.newBuilder().setCreateRequest(watch.ask(endpoint.member(), id)));
@@ -271,7 +272,7 @@ final class WatchClient {
             }
         }
 
-        // ---- responses ----
+        // Responses
 
         @Override
         public void onMessage(WatchResponse response) {
@@ -327,7 +328,7 @@ final class WatchClient {
             }
         }
 
-        /// All watches of the stream are this far.
+        /// Handles a progress response, which applies to all watches on the stream.
         private void progress(WatchResponse response) {
             if (context.profile().progress() == Profile.Progress.BOOKMARK) {
                 byId.values().stream().filter(WatchState::isRunning).forEach(watch -> watch.told(heard, response));

@@ -13,7 +13,7 @@ final class WatchState {
     private final Recorder.WatchEntry entry;
     private final WatchCreateRequest wanted;
 
-    /// The first revision that it was not told of; 0 while that is whatever comes next.
+    /// The first revision not yet received; 0 until a watch of the current revision has been created.
     private long next;
 
     private Recorder.@Nullable StreamEntry leg;
@@ -22,7 +22,7 @@ final class WatchState {
     private boolean leaving;
     private boolean ended;
 
-    /// The parts of a response that is not whole yet. A client that does not get the rest has got none of it.
+    /// The fragments of an incomplete response. They are discarded if the rest never arrives.
     private final List<Watch.TimedResponse> parts = new ArrayList<>();
 
     WatchState(Recorder recorder, WatchCreateRequest wanted) {
@@ -32,9 +32,9 @@ final class WatchState {
         this.next = wanted.getStartRevision();
     }
 
-    // ---- streams ----
+    // Streams
 
-    /// What to send on a new stream, from where it stopped on the last.
+    /// Returns the create request for a new stream, resuming where the last one stopped.
     WatchCreateRequest ask(String member, long wantedId) {
         var request =
                 wanted.toBuilder().setStartRevision(next).setWatchId(wantedId).build();
@@ -43,12 +43,12 @@ final class WatchState {
         return request;
     }
 
-    /// What ends it is on its way.
+    /// Records that a cancel request is in flight.
     void leave() {
         leaving = true;
     }
 
-    /// The stream has broken, and with it the leg.
+    /// Records that the stream broke.
     void broken() {
         parts.clear();
         if (leg != null && !ended) {
@@ -69,15 +69,16 @@ final class WatchState {
         ended = true;
     }
 
-    // ---- what it is told ----
+    // Responses
 
-    /// A response to it, at `at`.
+    /// Records a response that arrived at time `at`.
     void told(long at, WatchResponse response) {
         if (leg == null) {
             throw new IllegalStateException("told without having asked: " + response);
         }
         if (ended && leaving && response.getCanceled()) {
-            // It was cancelled for a compaction while the request to cancel it was on its way: etcd answers that, too.
+            // A compaction canceled the watch while the cancel request was in flight. etcd responds to that request
+            // too.
             return;
         }
         if (response.getFragment()) {
@@ -105,14 +106,14 @@ final class WatchState {
         }
     }
 
-    // ---- what it is ----
+    // State
 
-    /// On the stream that it has now; -1 when it was refused.
+    /// Returns the watch ID on the current stream, or -1 if the watch was rejected.
     long id() {
         return id;
     }
 
-    /// It is there, and nobody has asked it to go.
+    /// Returns whether the watch was created and has neither ended nor a pending cancellation.
     boolean isRunning() {
         return created && !ended && !leaving;
     }
@@ -121,7 +122,7 @@ final class WatchState {
         return ended;
     }
 
-    /// It runs, and has been told of everything up to `revision`.
+    /// Returns whether the watch is running and has received all events up to `revision`.
     boolean knows(long revision) {
         return isRunning() && next > revision;
     }

@@ -29,10 +29,10 @@ public final class Workload {
     private boolean over;
     private boolean opened;
 
-    /// How often clients have raised a counter.
+    /// The increments of one counter.
     ///
-    /// @param acknowledged times that somebody was told so
-    /// @param open         times that it may have been, or may still be
+    /// @param acknowledged the number of acknowledged increments
+    /// @param open the number of increments with unknown outcome
     public record Count(long acknowledged, long open) {}
 
     public Workload(Scheduler scheduler, Endpoints endpoints, Profile profile, Random random) {
@@ -54,12 +54,12 @@ public final class Workload {
         return endpoint == null ? null : new Endpoint(endpoint.member(), pass.on(endpoint.channel()));
     }
 
-    /// The same way, for whoever wants to be root at its end whether access control is on or off.
+    /// Wraps a channel so that its calls run as root, whether or not auth is enabled.
     public Channel asRoot(Channel channel) {
         return pass.on(channel);
     }
 
-    /// What clients have in common beyond their [WorkloadContext].
+    /// The state that clients share in addition to their [WorkloadContext].
     final class Plan {
         private final Keyspace keys = new Keyspace(context.profile(), context.random());
         private final RequestGenerator requests =
@@ -67,12 +67,12 @@ public final class Workload {
         private final TxnGenerator txnGenerator =
                 new TxnGenerator(context.profile().pastInTxns(), keys, context.lore(), requests, context.random());
 
-        /// Nothing new is begun.
+        /// Returns whether clients must stop making new calls.
         boolean isOver() {
             return over;
         }
 
-        /// Access control is to be off, for good.
+        /// Returns whether auth must be disabled for the rest of the run.
         boolean isOpened() {
             return opened;
         }
@@ -93,17 +93,17 @@ public final class Workload {
             return counts;
         }
 
-        /// Somebody begins, or ends, to read everything until he is answered.
+        /// Adjusts the number of final reads in progress.
         void reads(int more) {
             reading += more;
         }
 
-        /// Somebody who came as root was told this.
+        /// Records the error of a call made as root.
         void told(String text) {
             pass.told(text);
         }
 
-        /// Has a lease kept alive for a while, unless enough are.
+        /// Starts renewing a lease for a while, unless the limit of keep-alive clients is reached.
         void keepAlive(long lease) {
             if (keepers < context.profile().clients()) {
                 keepers++;
@@ -121,26 +121,25 @@ public final class Workload {
             }
         }
 
-        /// A member has left all questions on a watch stream unanswered, for long.
+        /// Reports a member that has long ignored all progress requests on a watch stream.
         void silent(String member) {
             silence.accept(member);
         }
     }
 
-    /// Hands every snapshot that a client saves to `to`, with the name of the member that it is of: the bytes
-    /// that etcd's own client would write to a file, with the checksum at their end. Without this they are
-    /// thrown away.
+    /// Passes each saved snapshot to `to`, with the member's name. The bytes are those that etcd's client would
+    /// write to a file, including the trailing checksum. By default snapshots are discarded.
     public void onSnapshot(BiConsumer<String, ByteString> to) {
         snapshots = to;
     }
 
-    /// Tells `to` the name of each member that does not say how far watches are, though it was asked again and
-    /// again after [#stop]. Without this their client just looks elsewhere.
+    /// Passes to `to` the name of each member that ignores repeated progress requests after [#stop]. By default the
+    /// client only switches to another member.
     public void onSilence(Consumer<String> to) {
         silence = to;
     }
 
-    /// Lets all clients begin. Once only.
+    /// Starts all clients. Must be called only once.
     public void begin() {
         for (int i = 0; i < profile.clients(); i++) {
             new Client(context, plan).begin();
@@ -166,69 +165,66 @@ public final class Workload {
         lines.forEach(WatchClient::begin);
     }
 
-    /// Lets clients ask for compactions more often or more seldom from now on.
+    /// Changes how often clients request compactions.
     ///
-    /// @param share as in [Profile#shares]; 0 for never
+    /// @param share the weight, as in [Profile#shares]; 0 for never
     public void compact(int share) {
         profile = profile.with(OperationKind.COMPACT, share);
     }
 
-    /// From now on nobody asks for what moves leaders or has a member write its file anew, and nobody gives up a
-    /// call: one that is never answered never ends. For when troubles are over.
+    /// Disables leadership transfers, defragmentation and call timeouts, so that a call without a response never
+    /// ends. Call this after the faults have stopped.
     public void goOnInPeace() {
         profile = profile.inPeace();
     }
 
-    /// No new calls from now on. Those under way go on until they are answered or given up. Watches end with
-    /// the history: one whose stream breaks goes on at another member, and none is ended or begun. Access control
-    /// stays as it is until [#end].
+    /// Stops new calls. Calls in flight continue until they complete or time out. Watches stay open until the end
+    /// of the history and resume at another member if their stream breaks, but none is created or canceled. Auth
+    /// stays unchanged until [#end].
     public void stop() {
         over = true;
     }
 
-    /// As [#stop], and access control is turned off.
+    /// Like [#stop], and also disables auth.
     public void end() {
         over = true;
         opened = true;
     }
 
-    /// Has everything read once more, linearizably, by somebody who asks until he is answered: so that the
-    /// history shows at its end whether all that was acknowledged is still there. For after [#end], when
-    /// troubles are over.
+    /// Reads all keys linearizably, retrying until it succeeds, so that the history shows whether every
+    /// acknowledged write survived. Call this after [#end], once the faults have stopped.
     public void readAll() {
         new Client(context, plan).readAll();
     }
 
-    /// After [#end]: every call has its outcome, and nobody is asked who he is.
+    /// Returns whether, after [#end], every call has an outcome and auth is disabled.
     public boolean isIdle() {
         boolean open = administrator == null || administrator.isDone();
         return over && recorder.underWay() == 0 && reading == 0 && open;
     }
 
-    /// The store has come to a revision by itself, as when leases run out: watches are to be told of that,
-    /// too.
+    /// Records a revision that no client created, such as a lease expiry. Watches must receive it too.
     public void reached(long revision) {
         context.lore().reached(revision);
     }
 
-    /// A lease is gone for whoever asks from now on. Clients seldom notice that by themselves: most leases have no
-    /// keys any more when they end.
+    /// Records that a lease has ended. Clients rarely observe this themselves, because most leases have no keys
+    /// left when they end.
     public void leaseEnded(long lease) {
         recorder.leaseEnded(lease);
     }
 
-    /// After [#end]: every call has its outcome, and every watch runs and has been told of everything up to
-    /// the newest revision that anybody has heard of. Without bookmarks ([Profile.Progress]) the latter can't
-    /// be known: wait a while longer.
+    /// Returns whether, after [#end], every call has an outcome and every watch is running and has received all
+    /// events up to the newest observed revision. Without bookmarks ([Profile.Progress]) the latter cannot be
+    /// verified, so the caller should wait a little longer.
     ///
-    /// @throws IllegalStateException when members said what no history can hold: something about a watch that
-    ///                               nobody asked for
+    /// @throws IllegalStateException if a member sent a response for a watch that was never requested
     public boolean isSettled() {
         recorder.requireNoStrays();
         return isIdle() && lines.stream().allMatch(WatchClient::isSettled);
     }
 
-    /// All of it until now.
+    /// Returns the history so far.
     ///
     /// @param settled see [History#settled]
     /// @param members see [History#members]
@@ -236,13 +232,12 @@ public final class Workload {
         return recorder.history(settled, members);
     }
 
-    /// What was done until now.
+    /// Returns the outcome counts so far.
     public OutcomeCounts tally() {
         return recorder.tally();
     }
 
-    /// How often each counter was raised: its value lies between what was acknowledged and that plus what is
-    /// open.
+    /// Returns the increments of each counter. Its value must lie between `acknowledged` and `acknowledged + open`.
     public Map<ByteString, Count> counts() {
         return counts.all();
     }

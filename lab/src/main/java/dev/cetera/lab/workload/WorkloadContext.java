@@ -8,19 +8,19 @@ import java.util.function.Supplier;
 /// @param now supplies the current profile
 record WorkloadContext(
         Scheduler stage, Endpoints doors, Supplier<Profile> now, Random random, ObservedState lore, Recorder recorder) {
-    /// Nobody asks again at once where it was just turned away.
+    /// The backoff after a failed call.
     static final DurationRange AFTER_FAILURE = DurationRange.ofMillis(10, 300);
 
     Profile profile() {
         return now.get();
     }
 
-    /// True once in `of` times.
+    /// Returns true with probability `1 / of`.
     boolean once(int of) {
         return random.nextInt(of) == 0;
     }
 
-    /// Some calls want to be refused at once by a member without a leader.
+    /// Randomly chooses whether a call requires a leader.
     UnaryCall.Leader leader() {
         return once(4) ? UnaryCall.Leader.REQUIRED : UnaryCall.Leader.WAITED_FOR;
     }
