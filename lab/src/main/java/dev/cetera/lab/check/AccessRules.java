@@ -91,11 +91,11 @@ public final class AccessRules {
         boolean holds(Change during) {
             return on.stream()
                     .anyMatch(one -> one.ended() <= during.called()
-                            && isLeftAlone(off, one, during)
-                            && isLeftAlone(perhaps, one, during));
+                            && noneIntervenes(off, one, during)
+                            && noneIntervenes(perhaps, one, during));
         }
 
-        private static boolean isLeftAlone(List<Change> others, Change since, Change during) {
+        private static boolean noneIntervenes(List<Change> others, Change since, Change during) {
             return others.stream()
                     .allMatch(other -> other.ended() <= since.called() || other.called() >= during.ended());
         }
@@ -124,9 +124,9 @@ public final class AccessRules {
         }
         var rules = new AccessRules(history);
         // Grants are recorded first, because a revocation applies only to facts that are already known.
-        history.operations().forEach(rules::noteGrants);
-        history.operations().forEach(rules::noteLosses);
-        history.operations().forEach(rules::checkAnswer);
+        history.operations().forEach(rules::recordGrants);
+        history.operations().forEach(rules::recordRevocations);
+        history.operations().forEach(rules::checkResponse);
     }
 
     // Changes to the auth state
@@ -139,7 +139,7 @@ public final class AccessRules {
         return new Change(operation.called(), operation.ended());
     }
 
-    private void noteGrants(Operation operation) {
+    private void recordGrants(Operation operation) {
         if (operation.outcome() instanceof Outcome.Refused) {
             return;
         }
@@ -164,51 +164,51 @@ public final class AccessRules {
         }
     }
 
-    private void noteLosses(Operation operation) {
+    private void recordRevocations(Operation operation) {
         if (operation.outcome() instanceof Outcome.Refused) {
             return;
         }
         switch (operation.request()) {
             case AuthDisableRequest _ -> changes(new Fact.Enabled()).off().add(change(operation));
             case AuthUserRevokeRoleRequest revoke ->
-                lose(operation, new Fact.Member(revoke.getName(), revoke.getRole())::equals);
+                revokeMatching(operation, new Fact.Member(revoke.getName(), revoke.getRole())::equals);
             case AuthUserDeleteRequest delete ->
-                lose(operation, fact -> switch (fact) {
+                revokeMatching(operation, fact -> switch (fact) {
                     case Fact.Enabled(), Fact.Granted _ -> false;
                     case Fact.Member one -> one.user().equals(delete.getName());
                     case Fact.Password one -> one.user().equals(delete.getName());
                     case Fact.NoPassword one -> one.user().equals(delete.getName());
                 });
             case AuthUserChangePasswordRequest other ->
-                lose(
+                revokeMatching(
                         operation,
                         fact -> fact instanceof Fact.Password(var user, var password)
                                 && user.equals(other.getName())
                                 && !password.equals(other.getPassword()));
             case AuthRoleDeleteRequest delete ->
-                lose(operation, fact -> switch (fact) {
+                revokeMatching(operation, fact -> switch (fact) {
                     case Fact.Enabled(), Fact.Password _, Fact.NoPassword _ -> false;
                     case Fact.Member one -> one.role().equals(delete.getRole());
                     case Fact.Granted one -> one.role().equals(delete.getRole());
                 });
             case AuthRoleRevokePermissionRequest revoke ->
-                lose(
+                revokeMatching(
                         operation,
                         fact -> fact instanceof Fact.Granted one
                                 && one.role().equals(revoke.getRole())
-                                && isOf(one.permission(), revoke.getKey(), revoke.getRangeEnd()));
+                                && hasRange(one.permission(), revoke.getKey(), revoke.getRangeEnd()));
             case AuthRoleGrantPermissionRequest grant -> replace(operation, grant);
             default -> {}
         }
     }
 
-    private static boolean isOf(Permission permission, ByteString key, ByteString end) {
+    private static boolean hasRange(Permission permission, ByteString key, ByteString end) {
         return permission.getKey().equals(key) && permission.getRangeEnd().equals(end);
     }
 
-    private void lose(Operation operation, Predicate<Fact> which) {
+    private void revokeMatching(Operation operation, Predicate<Fact> affected) {
         facts.forEach((fact, changes) -> {
-            if (which.test(fact)) {
+            if (affected.test(fact)) {
                 changes.off().add(change(operation));
             }
         });
@@ -220,7 +220,7 @@ public final class AccessRules {
             if (fact instanceof Fact.Granted(var role, var permission)
                     && role.equals(grant.getName())
                     && !permission.equals(grant.getPerm())
-                    && isOf(
+                    && hasRange(
                             permission,
                             grant.getPerm().getKey(),
                             grant.getPerm().getRangeEnd())) {
@@ -231,7 +231,7 @@ public final class AccessRules {
 
     // Responses
 
-    private void checkAnswer(Operation operation) {
+    private void checkResponse(Operation operation) {
         if (operation.request() instanceof AuthenticateRequest login) {
             checkLogin(operation, login);
             return;
@@ -240,25 +240,25 @@ public final class AccessRules {
             checkRenewal(operation);
             return;
         }
-        boolean isRoots = operation.user().equals(Operation.ROOT);
-        if (!isRoots && isForRoot(operation.request())) {
-            checkForRoot(operation);
+        boolean isRoot = operation.user().equals(Operation.ROOT);
+        if (!isRoot && isRootOnly(operation.request())) {
+            checkRootOnly(operation);
             return;
         }
-        if (isRoots || Requests.isAboutAccounts(operation.request()) || Requests.isSerializable(operation.request())) {
+        if (isRoot || Requests.isAuthRequest(operation.request()) || Requests.isSerializable(operation.request())) {
             return;
         }
-        var needs = new ArrayList<RequiredPermission>();
-        addNeeds(operation.request(), needs);
+        var required = new ArrayList<RequiredPermission>();
+        addRequired(operation.request(), required);
         switch (operation.outcome()) {
             case Outcome.Answered _ -> {
                 if (changes(new Fact.Enabled()).holds(change(operation))) {
-                    requireRights(operation, needs);
+                    checkWasPermitted(operation, required);
                 }
             }
             case Outcome.Refused(var _, var text) -> {
                 if (text.equals(Refusal.PERMISSION_DENIED.text()) && !dependsOnLeases(operation.request())) {
-                    requireReason(operation, needs);
+                    checkDenialJustified(operation, required);
                 }
             }
             case Outcome.Unknown _ -> {}
@@ -285,13 +285,13 @@ public final class AccessRules {
         }
     }
 
-    private static boolean isForRoot(Message request) {
+    private static boolean isRootOnly(Message request) {
         return request instanceof HashKVRequest || request instanceof AuthUserListRequest;
     }
 
     /// Checks that a root-only request did not succeed. A lagging member may not know that auth is enabled, but one
     /// that accepts a token has applied everything before that token was issued.
-    private void checkForRoot(Operation operation) {
+    private void checkRootOnly(Operation operation) {
         var login = history.operations().stream()
                 .filter(other -> other.client() == operation.client()
                         && other.ended() <= operation.called()
@@ -306,8 +306,8 @@ public final class AccessRules {
         }
     }
 
-    private void requireRights(Operation operation, List<RequiredPermission> needs) {
-        for (var requiredPermission : needs) {
+    private void checkWasPermitted(Operation operation, List<RequiredPermission> required) {
+        for (var requiredPermission : required) {
             var ranges =
                     ranges(operation.user(), requiredPermission.use(), changes -> changes.mayHold(change(operation)));
             if (!AuthModel.covers(ranges, requiredPermission.range())) {
@@ -320,25 +320,25 @@ public final class AccessRules {
         }
     }
 
-    private void requireReason(Operation operation, List<RequiredPermission> needs) {
-        boolean hadAll = needs.stream().allMatch(requiredPermission -> {
+    private void checkDenialJustified(Operation operation, List<RequiredPermission> required) {
+        boolean hadAllPermissions = required.stream().allMatch(requiredPermission -> {
             var ranges =
                     ranges(operation.user(), requiredPermission.use(), changes -> changes.holds(change(operation)));
             return AuthModel.covers(ranges, requiredPermission.range());
         });
-        if (hadAll) {
+        if (hadAllPermissions) {
             throw new Violation(NAME, Transcript.line(operation) + ": all rights to it were there", history);
         }
     }
 
     /// Returns the ranges that the user may access, counting only the facts that satisfy the predicate.
-    private List<KeyRange> ranges(String user, Use use, Predicate<Changes> isThere) {
+    private List<KeyRange> ranges(String user, Use use, Predicate<Changes> inEffect) {
         var ranges = new ArrayList<KeyRange>();
         facts.forEach((fact, changes) -> {
             if (fact instanceof Fact.Granted(var role, var permission)
                     && AuthModel.isFor(permission, use)
-                    && isThere.test(changes)
-                    && isThere.test(facts.getOrDefault(new Fact.Member(user, role), new Changes()))) {
+                    && inEffect.test(changes)
+                    && inEffect.test(facts.getOrDefault(new Fact.Member(user, role), new Changes()))) {
                 ranges.add(KeyRange.of(permission.getKey(), permission.getRangeEnd()));
             }
         });
@@ -347,39 +347,40 @@ public final class AccessRules {
 
     // Required permissions
 
-    private static void addNeeds(Message request, List<RequiredPermission> needs) {
+    private static void addRequired(Message request, List<RequiredPermission> required) {
         switch (request) {
             case PutRequest put -> {
-                needs.add(RequiredPermission.of(Use.WRITE, put.getKey(), ByteString.EMPTY));
+                required.add(RequiredPermission.of(Use.WRITE, put.getKey(), ByteString.EMPTY));
                 if (put.getPrevKv()) {
-                    needs.add(RequiredPermission.of(Use.READ, put.getKey(), ByteString.EMPTY));
+                    required.add(RequiredPermission.of(Use.READ, put.getKey(), ByteString.EMPTY));
                 }
             }
             case DeleteRangeRequest delete -> {
-                needs.add(RequiredPermission.of(Use.WRITE, delete.getKey(), delete.getRangeEnd()));
+                required.add(RequiredPermission.of(Use.WRITE, delete.getKey(), delete.getRangeEnd()));
                 if (delete.getPrevKv()) {
-                    needs.add(RequiredPermission.of(Use.READ, delete.getKey(), delete.getRangeEnd()));
+                    required.add(RequiredPermission.of(Use.READ, delete.getKey(), delete.getRangeEnd()));
                 }
             }
-            case RangeRequest range -> needs.add(RequiredPermission.of(Use.READ, range.getKey(), range.getRangeEnd()));
+            case RangeRequest range ->
+                required.add(RequiredPermission.of(Use.READ, range.getKey(), range.getRangeEnd()));
             case TxnRequest txn -> {
                 for (var compare : txn.getCompareList()) {
-                    needs.add(RequiredPermission.of(Use.READ, compare.getKey(), compare.getRangeEnd()));
+                    required.add(RequiredPermission.of(Use.READ, compare.getKey(), compare.getRangeEnd()));
                 }
-                txn.getSuccessList().forEach(op -> addNeeds(op, needs));
-                txn.getFailureList().forEach(op -> addNeeds(op, needs));
+                txn.getSuccessList().forEach(op -> addRequired(op, required));
+                txn.getFailureList().forEach(op -> addRequired(op, required));
             }
             default -> {}
         }
     }
 
     /// Adds the permissions that a transaction's operation requires, including both branches of nested transactions.
-    private static void addNeeds(RequestOp op, List<RequiredPermission> needs) {
+    private static void addRequired(RequestOp op, List<RequiredPermission> required) {
         switch (op.getRequestCase()) {
-            case REQUEST_RANGE -> addNeeds(op.getRequestRange(), needs);
-            case REQUEST_PUT -> addNeeds(op.getRequestPut(), needs);
-            case REQUEST_DELETE_RANGE -> addNeeds(op.getRequestDeleteRange(), needs);
-            case REQUEST_TXN -> addNeeds(op.getRequestTxn(), needs);
+            case REQUEST_RANGE -> addRequired(op.getRequestRange(), required);
+            case REQUEST_PUT -> addRequired(op.getRequestPut(), required);
+            case REQUEST_DELETE_RANGE -> addRequired(op.getRequestDeleteRange(), required);
+            case REQUEST_TXN -> addRequired(op.getRequestTxn(), required);
             case REQUEST_NOT_SET -> {}
         }
     }

@@ -26,7 +26,7 @@ public final class Availability {
                 .filter(call -> call.called() >= from && call.called() < until && members.contains(call.member()))
                 .toList();
         for (var call : calls) {
-            if (isOpen(call)) {
+            if (lacksOutcome(call)) {
                 throw new Violation(
                         NAME,
                         "nothing kept a member from answering " + Transcript.line(call),
@@ -36,7 +36,7 @@ public final class Availability {
         return calls.size();
     }
 
-    private static boolean isOpen(Operation call) {
+    private static boolean lacksOutcome(Operation call) {
         return call.outcome() instanceof Outcome.Unknown(var why)
                 && !why.startsWith(Status.Code.RESOURCE_EXHAUSTED.name());
     }

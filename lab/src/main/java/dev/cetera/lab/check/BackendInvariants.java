@@ -38,8 +38,8 @@ public final class BackendInvariants {
     /// @return a description of the first violation, if any
     public static Optional<String> fault(Backend backend, Membership members) throws IOException {
         try (var snapshot = backend.snapshot()) {
-            var left = leftBehind(snapshot);
-            var wrong = left.isPresent() ? left : wrongMembers(snapshot, members.members());
+            var leftovers = compactionLeftovers(snapshot);
+            var wrong = leftovers.isPresent() ? leftovers : wrongMembers(snapshot, members.members());
             return wrong.isPresent() ? wrong : wrongMeta(snapshot, members.version());
         }
     }
@@ -47,8 +47,8 @@ public final class BackendInvariants {
     private static Optional<String> wrongMeta(Snapshot snapshot, @Nullable Version version) throws IOException {
         var stored = snapshot.get(Bucket.META, MetaKey.STORAGE_VERSION.bytes());
         var found = stored == null ? null : new String(stored, UTF_8);
-        var wanted = version != null && Feature.STORAGE_VERSION.in(version) ? version.text() : null;
-        if (!Objects.equals(found, wanted)) {
+        var expected = version != null && Feature.STORAGE_VERSION.in(version) ? version.text() : null;
+        if (!Objects.equals(found, expected)) {
             return Optional.of("the storage version is " + found + " at cluster version " + version);
         }
         return (snapshot.get(Bucket.META, MetaKey.TERM.bytes()) != null) == Feature.RAFT_META_KEYS.in(version)
@@ -56,7 +56,7 @@ public final class BackendInvariants {
                 : Optional.of("the meta key term does not suit cluster version " + version);
     }
 
-    private static Optional<String> leftBehind(Snapshot snapshot) throws IOException {
+    private static Optional<String> compactionLeftovers(Snapshot snapshot) throws IOException {
         var done = snapshot.get(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes());
         if (done == null || !snapshot.has(Bucket.KEY)) {
             return Optional.empty();
@@ -81,8 +81,8 @@ public final class BackendInvariants {
     }
 
     private static Optional<String> wrongMembers(Snapshot snapshot, List<Member> members) throws IOException {
-        var wanted = new TreeSet<String>();
-        members.forEach(member -> wanted.add(MemberId.text(member.id())));
+        var expected = new TreeSet<String>();
+        members.forEach(member -> expected.add(MemberId.text(member.id())));
         var found = new TreeSet<String>();
         if (snapshot.has(Bucket.MEMBERS)) {
             var cursor = snapshot.cursor(Bucket.MEMBERS);
@@ -90,8 +90,8 @@ public final class BackendInvariants {
                 found.add(new String(cursor.key(), UTF_8));
             }
         }
-        return found.equals(wanted)
+        return found.equals(expected)
                 ? Optional.empty()
-                : Optional.of("bucket members has " + found + ", and members are " + wanted);
+                : Optional.of("bucket members has " + found + ", and members are " + expected);
     }
 }

@@ -40,7 +40,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
         UNKNOWN
     }
 
-    private static final Set<String> BY_STATE = Set.of(
+    private static final Set<String> STATE_DEPENDENT_ERRORS = Set.of(
             Refusal.LEASE_NOT_FOUND.text(),
             Refusal.LEASE_EXISTS.text(),
             Refusal.KEY_NOT_FOUND.text(),
@@ -72,20 +72,33 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
     }
 
     private static Call answered(Operation operation, Message response) {
-        long shown = Requests.header(response).getRevision();
+        long headerRevision = Requests.header(response).getRevision();
         return switch (operation.request()) {
             case LeaseGrantRequest grant -> {
                 long id = response instanceof LeaseGrantResponse granted ? granted.getID() : grant.getID();
                 var complete = grant.toBuilder().setID(id).build();
-                yield of(operation, Kind.GRANT, complete, operation.ended(), 1, shown);
+                yield of(operation, Kind.GRANT, complete, operation.ended(), 1, headerRevision);
             }
-            case LeaseRevokeRequest revoke -> of(operation, Kind.REVOCATION, revoke, operation.ended(), 1, shown);
+            case LeaseRevokeRequest revoke ->
+                of(operation, Kind.REVOCATION, revoke, operation.ended(), 1, headerRevision);
             case CompactionRequest compaction ->
-                of(operation, Kind.COMPACTION, compaction, operation.ended(), shown, shown);
+                of(operation, Kind.COMPACTION, compaction, operation.ended(), headerRevision, headerRevision);
             default ->
                 Requests.changed(response)
-                        ? of(operation, Kind.WRITE, operation.request(), operation.ended(), shown - 1, shown - 1)
-                        : of(operation, Kind.READ, operation.request(), operation.ended(), shown, shown);
+                        ? of(
+                                operation,
+                                Kind.WRITE,
+                                operation.request(),
+                                operation.ended(),
+                                headerRevision - 1,
+                                headerRevision - 1)
+                        : of(
+                                operation,
+                                Kind.READ,
+                                operation.request(),
+                                operation.ended(),
+                                headerRevision,
+                                headerRevision);
         };
     }
 
@@ -94,13 +107,13 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             // A request proposed before the NOSPACE alarm is still applied.
             return unknown(operation);
         }
-        return BY_STATE.contains(text) && RequestValidity.refusal(operation.request()) == null
+        return STATE_DEPENDENT_ERRORS.contains(text) && RequestValidity.refusal(operation.request()) == null
                 ? of(operation, Kind.REFUSED, operation.request(), operation.ended(), 1, ANY)
                 : null;
     }
 
     private static @Nullable Call unknown(Operation operation) {
-        boolean without = switch (operation.request()) {
+        boolean needsNoOrder = switch (operation.request()) {
             case RangeRequest _ -> true;
             case TxnRequest txn -> Requests.isReadOnly(txn);
             // No client can have used a lease whose assigned ID was never returned.
@@ -109,7 +122,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             case LeaseRevokeRequest _ -> true;
             default -> false;
         };
-        return without || RequestValidity.refusal(operation.request()) != null
+        return needsNoOrder || RequestValidity.refusal(operation.request()) != null
                 ? null
                 : of(operation, Kind.UNKNOWN, operation.request(), Operation.NEVER, 1, ANY);
     }
@@ -124,7 +137,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
     }
 
     /// Returns whether this call only reads or writes keys and was not rejected.
-    boolean isOfKeys() {
+    boolean isKeyOperation() {
         return switch (kind) {
             case WRITE, READ -> true;
             case UNKNOWN -> !(request instanceof CompactionRequest) && !(request instanceof LeaseGrantRequest);

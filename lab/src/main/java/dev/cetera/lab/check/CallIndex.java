@@ -39,7 +39,7 @@ final class CallIndex {
 
     /// A position in `byEnd`. Invariant: all calls before it are linearized.
     private int firstByEnd;
-    private int undone;
+    private int remaining;
 
     private final Map<Long, Integer> writes = new HashMap<>();
     private final Map<Long, int[]> reads = new HashMap<>();
@@ -51,10 +51,10 @@ final class CallIndex {
     private final int[] unknowns;
 
     /// For each revision, the number of calls that must still be linearized before the store advances past it.
-    private final Map<Long, int[]> due = new HashMap<>();
+    private final Map<Long, int[]> pendingByRevision = new HashMap<>();
 
     private final long[] salts;
-    private long print;
+    private long fingerprint;
 
     /// Indexes a history.
     ///
@@ -62,14 +62,14 @@ final class CallIndex {
     CallIndex(History history, LinearizabilitySearch.Depth depth) {
         for (var operation : history.operations()) {
             var call = Call.of(operation);
-            if (call != null && (depth == LinearizabilitySearch.Depth.ALL || call.isOfKeys())) {
+            if (call != null && (depth == LinearizabilitySearch.Depth.ALL || call.isKeyOperation())) {
                 calls.add(call);
             }
         }
         trail = new int[calls.size()];
         salts = new SplittableRandom(4711).longs(calls.size()).toArray();
         byEnd = sorted(call -> call.kind() != Call.Kind.UNKNOWN, Comparator.comparingLong(Call::ended));
-        undone = byEnd.length;
+        remaining = byEnd.length;
         var byCall = Comparator.comparingLong(Call::called);
         unknowns = sorted(call -> call.kind() == Call.Kind.UNKNOWN, byCall);
         others = sorted(
@@ -93,14 +93,14 @@ final class CallIndex {
             if (call.kind() == Call.Kind.WRITE) {
                 writes.put(call.from() + 1, i);
             } else if (call.until() != Long.MAX_VALUE) {
-                due.computeIfAbsent(call.until(), _ -> new int[1])[0]++;
+                pendingByRevision.computeIfAbsent(call.until(), _ -> new int[1])[0]++;
             }
         }
     }
 
-    private int[] sorted(Predicate<Call> which, Comparator<Call> order) {
+    private int[] sorted(Predicate<Call> filter, Comparator<Call> order) {
         return IntStream.range(0, calls.size())
-                .filter(i -> which.test(calls.get(i)))
+                .filter(i -> filter.test(calls.get(i)))
                 .boxed()
                 .sorted((a, b) -> order.compare(calls.get(a), calls.get(b)))
                 .mapToInt(i -> i)
@@ -141,7 +141,7 @@ final class CallIndex {
 
     /// Returns whether all required calls are linearized.
     boolean isComplete() {
-        return undone == 0;
+        return remaining == 0;
     }
 
     /// Returns the number of linearized calls.
@@ -151,7 +151,7 @@ final class CallIndex {
 
     /// Returns whether no call remains to be linearized before the store advances past this revision.
     boolean mayLeave(long revision) {
-        var left = due.get(revision);
+        var left = pendingByRevision.get(revision);
         return left == null || left[0] == 0;
     }
 
@@ -165,7 +165,7 @@ final class CallIndex {
 
     /// Returns the pending call that ended first, or null if none is left.
     @Nullable
-    Call mostUrgent() {
+    Call earliestPending() {
         return limit() == Operation.NEVER ? null : calls.get(byEnd[firstByEnd]);
     }
 
@@ -184,20 +184,20 @@ final class CallIndex {
     }
 
     /// Returns a hash of the set of linearized calls. Collisions are very unlikely.
-    long print() {
-        return print;
+    long fingerprint() {
+        return fingerprint;
     }
 
     // Linearizing and backtracking
 
-    void take(int number) {
+    void linearize(int number) {
         done.set(number);
         trail[trailSize++] = number;
         count(number, -1);
     }
 
     /// Backtracks until only `progress` calls are linearized.
-    void backTo(int progress) {
+    void backtrackTo(int progress) {
         while (trailSize > progress) {
             int number = trail[--trailSize];
             done.clear(number);
@@ -208,13 +208,13 @@ final class CallIndex {
     }
 
     private void count(int number, int change) {
-        print ^= salts[number];
+        fingerprint ^= salts[number];
         var call = calls.get(number);
         if (call.kind() != Call.Kind.UNKNOWN) {
-            undone += change;
+            remaining += change;
         }
         if (call.kind() != Call.Kind.WRITE && call.until() != Long.MAX_VALUE) {
-            var left = due.get(call.until());
+            var left = pendingByRevision.get(call.until());
             if (left != null) {
                 left[0] += change;
             }

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /// Runs all checkers that need only a history.
 public final class Checks {
-    private static final int MAX_DOUBTS = 20;
+    private static final int MAX_EXCLUDED_EXPIRIES = 20;
 
     private Checks() {}
 
@@ -18,7 +18,7 @@ public final class Checks {
         try {
             return checkOnce(history, timeTolerance);
         } catch (Violation violation) {
-            throw violation.shownBy(HistoryShrinker.shrink(violation, timeTolerance));
+            throw violation.withShrunkHistory(HistoryShrinker.shrink(violation, timeTolerance));
         }
     }
 
@@ -39,7 +39,7 @@ public final class Checks {
                 return linearization;
             }
             // The cause of an unobserved revision is a guess. Retry with this lease expiry excluded.
-            if (excluded.size() == MAX_DOUBTS || !excluded.add(tentativeViolation.end())) {
+            if (excluded.size() == MAX_EXCLUDED_EXPIRIES || !excluded.add(tentativeViolation.end())) {
                 throw tentativeViolation.violation();
             }
             try {

@@ -32,7 +32,7 @@ final class ExpectedWatchStream {
     }
 
     /// An unknown start revision: the watch started at the current revision and received no response.
-    static final long NOWHERE = Long.MAX_VALUE;
+    static final long UNKNOWN_START = Long.MAX_VALUE;
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
@@ -52,10 +52,10 @@ final class ExpectedWatchStream {
         this.linearization = linearization;
         this.watch = watch;
         this.number = number;
-        this.range = range(leg().request());
+        this.range = range(watchStream().request());
         this.start = start();
-        for (int i = 0; i < leg().told().size(); i++) {
-            var timedResponse = leg().told().get(i);
+        for (int i = 0; i < watchStream().told().size(); i++) {
+            var timedResponse = watchStream().told().get(i);
             for (var event : timedResponse.response().getEventsList()) {
                 arrivals.add(new Arrival(i, timedResponse.at(), event));
             }
@@ -68,24 +68,24 @@ final class ExpectedWatchStream {
     }
 
     private long start() {
-        long asked = leg().request().getStartRevision();
-        if (asked != 0) {
-            return Math.max(2, asked);
+        long requested = watchStream().request().getStartRevision();
+        if (requested != 0) {
+            return Math.max(2, requested);
         }
-        return leg().told().isEmpty()
-                ? NOWHERE
-                : leg().told().getFirst().response().getHeader().getRevision() + 1;
+        return watchStream().told().isEmpty()
+                ? UNKNOWN_START
+                : watchStream().told().getFirst().response().getHeader().getRevision() + 1;
     }
 
     History history() {
         return history;
     }
 
-    Linearization story() {
+    Linearization linearization() {
         return linearization;
     }
 
-    Watch.WatchStream leg() {
+    Watch.WatchStream watchStream() {
         return watch.legs().get(number);
     }
 
@@ -98,7 +98,7 @@ final class ExpectedWatchStream {
         return range;
     }
 
-    /// Returns the first revision that the stream should receive, or [#NOWHERE].
+    /// Returns the first revision that the stream should receive, or [#UNKNOWN_START].
     long first() {
         return start;
     }
@@ -109,7 +109,7 @@ final class ExpectedWatchStream {
 
     /// Returns whether the stream must have received all events by the end of the history.
     boolean isFinished() {
-        return history.settled() && leg().end() == Watch.End.HISTORY;
+        return history.settled() && watchStream().end() == Watch.End.HISTORY;
     }
 
     static boolean isBookmark(WatchResponse response) {
@@ -121,7 +121,8 @@ final class ExpectedWatchStream {
 
     boolean wants(Event event) {
         return range.contains(event.getKv().getKey())
-                && !leg().request()
+                && !watchStream()
+                        .request()
                         .getFiltersList()
                         .contains(event.getType() == Event.EventType.PUT ? FilterType.NOPUT : FilterType.NODELETE);
     }
@@ -148,6 +149,8 @@ final class ExpectedWatchStream {
 
     Violation violation(String guarantee, String complaint) {
         return new Violation(
-                guarantee, "watch " + watch.number() + ", " + Transcript.line(leg()) + ": " + complaint, history);
+                guarantee,
+                "watch " + watch.number() + ", " + Transcript.line(watchStream()) + ": " + complaint,
+                history);
     }
 }

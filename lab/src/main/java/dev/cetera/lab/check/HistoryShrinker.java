@@ -39,16 +39,16 @@ final class HistoryShrinker {
 
     static Violation shrink(Violation violation, TimeTolerance timeTolerance) {
         var historyShrinker = new HistoryShrinker(violation, timeTolerance);
-        historyShrinker.cutTheEnd();
+        historyShrinker.truncateOperations();
         historyShrinker.dropWatches();
-        historyShrinker.dropOperations(HistoryShrinker::without);
-        historyShrinker.dropOperations(HistoryShrinker::forgotten);
-        historyShrinker.dropOperations(HistoryShrinker::without);
+        historyShrinker.dropOperations(HistoryShrinker::removedIfSafe);
+        historyShrinker.dropOperations(HistoryShrinker::withUnknownOutcome);
+        historyShrinker.dropOperations(HistoryShrinker::removedIfSafe);
         return historyShrinker.best;
     }
 
     /// Returns whether the candidate violates the same guarantee, and if so keeps it as the best so far.
-    private boolean isWorth(History smaller) {
+    private boolean keepIfFailing(History smaller) {
         long cost = smaller.operations().size() + 10L;
         for (var watch : smaller.watches()) {
             cost += watch.legs().stream()
@@ -74,26 +74,26 @@ final class HistoryShrinker {
 
     // Shortest failing prefix
 
-    private void cutTheEnd() {
+    private void truncateOperations() {
         var whole = best.history();
-        int enough = whole.operations().size();
-        int tooFew = 0;
-        while (enough - tooFew > 1) {
-            int half = (enough + tooFew) / 2;
-            if (isWorth(beginning(whole, whole.operations().get(half - 1).called()))) {
-                enough = half;
+        int failing = whole.operations().size();
+        int passing = 0;
+        while (failing - passing > 1) {
+            int half = (failing + passing) / 2;
+            if (keepIfFailing(prefix(whole, whole.operations().get(half - 1).called()))) {
+                failing = half;
             } else {
-                tooFew = half;
+                passing = half;
             }
         }
         var at = whole.operations().isEmpty()
                 ? 0
-                : whole.operations().get(Math.max(0, enough - 1)).called();
-        cutWatches(at);
+                : whole.operations().get(Math.max(0, failing - 1)).called();
+        truncateWatches(at);
     }
 
     /// Shortens the prefix further by bisecting on the arrival times of watch responses.
-    private void cutWatches(long from) {
+    private void truncateWatches(long from) {
         var whole = best.history();
         var times = whole.watches().stream()
                 .flatMap(watch -> watch.legs().stream())
@@ -102,19 +102,19 @@ final class HistoryShrinker {
                 .filter(at -> at >= from)
                 .sorted()
                 .toList();
-        int enough = times.size();
-        int tooFew = 0;
-        while (enough - tooFew > 1) {
-            int half = (enough + tooFew) / 2;
-            if (isWorth(beginning(whole, times.get(half - 1)))) {
-                enough = half;
+        int failing = times.size();
+        int passing = 0;
+        while (failing - passing > 1) {
+            int half = (failing + passing) / 2;
+            if (keepIfFailing(prefix(whole, times.get(half - 1)))) {
+                failing = half;
             } else {
-                tooFew = half;
+                passing = half;
             }
         }
     }
 
-    private static History beginning(History whole, long until) {
+    private static History prefix(History whole, long until) {
         var operations = whole.operations().stream()
                 .filter(operation -> operation.called() <= until)
                 .map(operation -> operation.ended() <= until ? operation : forget(operation))
@@ -124,7 +124,7 @@ final class HistoryShrinker {
             var legs = new ArrayList<Watch.WatchStream>();
             for (var watchStream : watch.legs()) {
                 if (watchStream.asked() <= until) {
-                    legs.add(beginning(watchStream, until));
+                    legs.add(prefix(watchStream, until));
                 }
             }
             if (!legs.isEmpty()) {
@@ -134,14 +134,15 @@ final class HistoryShrinker {
         return new History(operations, watches, false, whole.members());
     }
 
-    private static Watch.WatchStream beginning(Watch.WatchStream watchStream, long until) {
-        var told = watchStream.told().stream().filter(one -> one.at() <= until).toList();
+    private static Watch.WatchStream prefix(Watch.WatchStream watchStream, long until) {
+        var responses =
+                watchStream.told().stream().filter(one -> one.at() <= until).toList();
         return new Watch.WatchStream(
                 watchStream.member(),
                 watchStream.request(),
                 watchStream.asked(),
-                told,
-                told.size() == watchStream.told().size() ? watchStream.end() : Watch.End.HISTORY);
+                responses,
+                responses.size() == watchStream.told().size() ? watchStream.end() : Watch.End.HISTORY);
     }
 
     private static Operation forget(Operation operation) {
@@ -156,7 +157,7 @@ final class HistoryShrinker {
                 var history = best.history();
                 var watches = new ArrayList<>(history.watches());
                 watches.subList(from, Math.min(from + size, watches.size())).clear();
-                if (!isWorth(new History(history.operations(), watches, history.settled(), history.members()))) {
+                if (!keepIfFailing(new History(history.operations(), watches, history.settled(), history.members()))) {
                     from += size;
                 }
             }
@@ -169,8 +170,10 @@ final class HistoryShrinker {
             for (int from = 0; from < best.history().operations().size() && tries > 0 && budget > 0; ) {
                 var history = best.history();
                 var changed = changed(history.operations(), from, from + size, change);
-                boolean isLess = !changed.equals(history.operations());
-                if (isLess && isWorth(new History(changed, history.watches(), history.settled(), history.members()))) {
+                boolean isSmaller = !changed.equals(history.operations());
+                if (isSmaller
+                        && keepIfFailing(
+                                new History(changed, history.watches(), history.settled(), history.members()))) {
                     from += size - (history.operations().size() - changed.size());
                 } else {
                     from += size;
@@ -194,11 +197,11 @@ final class HistoryShrinker {
 
     /// Returns null if the operation can be removed. An operation that may have created a revision is kept, because
     /// that revision would otherwise be a new violation.
-    private static @Nullable Operation without(@Nullable Operation operation) {
+    private static @Nullable Operation removedIfSafe(@Nullable Operation operation) {
         if (operation == null || operation.outcome() instanceof Outcome.Refused) {
             return null;
         }
-        if (Requests.isAboutAccounts(operation.request())) {
+        if (Requests.isAuthRequest(operation.request())) {
             return operation; // removing it would make permitted requests look unauthorized
         }
         return switch (operation.request()) {
@@ -211,7 +214,7 @@ final class HistoryShrinker {
 
     /// Marks the outcome as unknown, except for a grant with a server-assigned lease ID, which other operations may
     /// use.
-    private static @Nullable Operation forgotten(@Nullable Operation operation) {
+    private static @Nullable Operation withUnknownOutcome(@Nullable Operation operation) {
         if (operation == null || operation.outcome() instanceof Outcome.Unknown) {
             return operation;
         }

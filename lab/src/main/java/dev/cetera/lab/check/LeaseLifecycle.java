@@ -17,7 +17,7 @@ final class LeaseLifecycle {
     private static final long LINGER = 10 * SECOND;
 
     /// A time in the far future to which durations can be added without overflow.
-    private static final long FAR = Long.MAX_VALUE / 4;
+    private static final long FAR_FUTURE = Long.MAX_VALUE / 4;
 
     /// A grant or renewal that took effect at some time between `called` and `ended`.
     private record Renewal(long called, long ended, long ttlNanos, Operation operation) {}
@@ -105,29 +105,29 @@ final class LeaseLifecycle {
 
     /// Returns the time until which every member queried by this operation must report the lease as alive, or
     /// `Long.MIN_VALUE` if that is uncertain.
-    long surelyUntil(Operation question, TimeTolerance timeTolerance) {
-        boolean isKnown = question.called() >= timeTolerance.currentSince()
+    long certainlyAliveUntil(Operation query, TimeTolerance timeTolerance) {
+        boolean isKnown = query.called() >= timeTolerance.currentSince()
                 && grants.size() == 1
                 && unknownGrants.isEmpty()
-                && grants.getFirst().ended() <= question.called() - SECOND
-                && revocations.stream().noneMatch(revocation -> revocation.called() <= question.ended());
+                && grants.getFirst().ended() <= query.called() - SECOND
+                && revocations.stream().noneMatch(revocation -> revocation.called() <= query.ended());
         return !isKnown
                 ? Long.MIN_VALUE
                 : allRenewals().stream()
-                        .filter(renewal -> renewal.ended() <= question.called())
-                        .mapToLong(renewal -> least(renewal, timeTolerance))
+                        .filter(renewal -> renewal.ended() <= query.called())
+                        .mapToLong(renewal -> earliestExpiry(renewal, timeTolerance))
                         .reduce(Long.MIN_VALUE, Math::max);
     }
 
     /// Returns the first violation for this lease, or null if there is none.
     @Nullable
     Failure complaint(TimeTolerance timeTolerance) {
-        var failure = early(timeTolerance);
+        var failure = checkEarlyExpiry(timeTolerance);
         if (failure == null) {
-            failure = renewedAfterItsEnd();
+            failure = checkRenewalAfterEnd();
         }
         if (failure == null) {
-            var late = late(timeTolerance);
+            var late = checkLateExpiry(timeTolerance);
             failure = late == null ? null : new Failure(late, 0);
         }
         return failure;
@@ -140,14 +140,14 @@ final class LeaseLifecycle {
         return all;
     }
 
-    private @Nullable Failure early(TimeTolerance timeTolerance) {
+    private @Nullable Failure checkEarlyExpiry(TimeTolerance timeTolerance) {
         for (var renewal : allRenewals()) {
-            long least = least(renewal, timeTolerance);
+            long minExpiry = earliestExpiry(renewal, timeTolerance);
             for (var end : gone) {
-                if (end.latest() < least
+                if (end.latest() < minExpiry
                         && isAfter(end, renewal)
                         && !mayBeRevoked(renewal, end)
-                        && !mayBeMeantForAnEarlierLife(renewal, end, timeTolerance)) {
+                        && !mayTargetEarlierGrant(renewal, end, timeTolerance)) {
                     return new Failure(
                             "it ended too early: " + Transcript.line(renewal.operation()) + ", and " + end.how(),
                             end.revision());
@@ -158,7 +158,7 @@ final class LeaseLifecycle {
     }
 
     /// Returns the earliest time at which the lease may expire after this renewal.
-    private static long least(Renewal renewal, TimeTolerance timeTolerance) {
+    private static long earliestExpiry(Renewal renewal, TimeTolerance timeTolerance) {
         return renewal.called() + (long) (renewal.ttlNanos() * (1 - timeTolerance.clockRate()));
     }
 
@@ -180,13 +180,13 @@ final class LeaseLifecycle {
     /// Returns whether the end may be the expiry of an earlier lease with the same ID. A revocation entry carries
     /// only the ID, so it can hit a new lease if a client revoked and regranted that ID before the leader had
     /// applied either request. This is possible only shortly after the new grant.
-    private boolean mayBeMeantForAnEarlierLife(Renewal renewal, Observation end, TimeTolerance timeTolerance) {
+    private boolean mayTargetEarlierGrant(Renewal renewal, Observation end, TimeTolerance timeTolerance) {
         return allGrants().stream()
                 .filter(grant -> grant.called() <= renewal.called()
                         && end.earliest() <= later(grant.ended(), timeTolerance.overdueNanos()))
                 .anyMatch(grant -> Stream.concat(allGrants().stream(), renewals.stream())
-                        .anyMatch(earlier ->
-                                earlier.called() < grant.called() && least(earlier, timeTolerance) <= end.latest()));
+                        .anyMatch(earlier -> earlier.called() < grant.called()
+                                && earliestExpiry(earlier, timeTolerance) <= end.latest()));
     }
 
     private List<Renewal> allGrants() {
@@ -198,12 +198,12 @@ final class LeaseLifecycle {
         return all;
     }
 
-    private @Nullable Failure renewedAfterItsEnd() {
+    private @Nullable Failure checkRenewalAfterEnd() {
         for (var end : gone) {
-            boolean again =
+            boolean regranted =
                     !unknownGrants.isEmpty() || grants.stream().anyMatch(grant -> grant.ended() >= end.earliest());
             for (var renewal : renewals) {
-                if (!again && renewal.called() > end.latest()) {
+                if (!regranted && renewal.called() > end.latest()) {
                     return new Failure(
                             "it was renewed after its end: " + Transcript.line(renewal.operation()) + ", and "
                                     + end.how(),
@@ -214,7 +214,7 @@ final class LeaseLifecycle {
         return null;
     }
 
-    private @Nullable String late(TimeTolerance timeTolerance) {
+    private @Nullable String checkLateExpiry(TimeTolerance timeTolerance) {
         if (!unknownGrants.isEmpty() || grants.isEmpty()) {
             return null;
         }
@@ -222,7 +222,7 @@ final class LeaseLifecycle {
         renewals.forEach(renewal ->
                 all.add(new Observation(renewal.called(), renewal.ended(), 0, Transcript.line(renewal.operation()))));
         for (var observation : all) {
-            long due = due(observation, timeTolerance);
+            long due = latestExpiry(observation, timeTolerance);
             if (due != Long.MAX_VALUE && observation.earliest() > due + timeTolerance.overdueNanos()) {
                 return "it should have ended long ago: " + observation.how();
             }
@@ -232,7 +232,7 @@ final class LeaseLifecycle {
 
     /// Returns the time by which the observed lease must have expired, excluding the allowed delay. A renewal
     /// invoked during the observation does not count, since it needs a live lease; a new grant does.
-    private long due(Observation seen, TimeTolerance timeTolerance) {
+    private long latestExpiry(Observation seen, TimeTolerance timeTolerance) {
         long ttl = 0;
         long due = Long.MIN_VALUE;
         for (var renewal : allRenewals()) {
@@ -263,6 +263,6 @@ final class LeaseLifecycle {
     }
 
     private static long later(long from, long nanos) {
-        return from >= FAR ? FAR : from + nanos;
+        return from >= FAR_FUTURE ? FAR_FUTURE : from + nanos;
     }
 }

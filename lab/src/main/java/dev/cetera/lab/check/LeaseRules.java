@@ -72,23 +72,23 @@ public final class LeaseRules {
         history.operations().forEach(this::note);
         for (var revisionRecord : linearization.chapters()) {
             if (revisionRecord.lease() != 0) {
-                life(revisionRecord.lease()).ended(revisionRecord);
+                lifecycle(revisionRecord.lease()).ended(revisionRecord);
             }
         }
         if (history.settled()) {
             noteKeysAtTheEnd();
         }
-        for (var life : leases.values()) {
-            var failure = life.complaint(timeTolerance);
+        for (var lifecycle : leases.values()) {
+            var failure = lifecycle.complaint(timeTolerance);
             if (failure != null) {
-                var violation = violation("lease " + Long.toHexString(life.id()) + ": " + failure.text());
+                var violation = violation("lease " + Long.toHexString(lifecycle.id()) + ": " + failure.text());
                 if (failure.end() == 0) {
                     throw violation;
                 }
-                return new TentativeViolation(new LeaseEnd(life.id(), failure.end()), violation);
+                return new TentativeViolation(new LeaseEnd(lifecycle.id(), failure.end()), violation);
             }
         }
-        history.operations().forEach(this::checkAnswer);
+        history.operations().forEach(this::checkResponse);
         return null;
     }
 
@@ -96,7 +96,7 @@ public final class LeaseRules {
         return new Violation(NAME, complaint, history);
     }
 
-    private LeaseLifecycle life(long id) {
+    private LeaseLifecycle lifecycle(long id) {
         return leases.computeIfAbsent(id, LeaseLifecycle::new);
     }
 
@@ -104,23 +104,23 @@ public final class LeaseRules {
 
     private void note(Operation operation) {
         switch (operation.outcome()) {
-            case Outcome.Answered _ -> noteAnswer(operation);
+            case Outcome.Answered _ -> noteResponse(operation);
             case Outcome.Refused refused -> noteRefusal(operation, refused.text());
             case Outcome.Unknown _ -> noteUnknown(operation);
         }
     }
 
-    private void noteAnswer(Operation operation) {
+    private void noteResponse(Operation operation) {
         if (!(operation.outcome() instanceof Outcome.Answered(var response))) {
             return;
         }
         switch (response) {
-            case LeaseGrantResponse granted -> life(granted.getID()).granted(operation, granted.getTTL());
+            case LeaseGrantResponse granted -> lifecycle(granted.getID()).granted(operation, granted.getTTL());
             case LeaseKeepAliveResponse renewed -> {
                 if (renewed.getTTL() > 0) {
-                    life(renewed.getID()).renewed(operation, renewed.getTTL());
+                    lifecycle(renewed.getID()).renewed(operation, renewed.getTTL());
                 } else {
-                    life(renewed.getID()).gone(operation);
+                    lifecycle(renewed.getID()).gone(operation);
                 }
             }
             case RangeResponse range
@@ -131,16 +131,16 @@ public final class LeaseRules {
                         .map(KeyValue::getLease)
                         .filter(lease -> lease != 0)
                         .distinct()
-                        .forEach(lease -> life(lease).alive(operation));
+                        .forEach(lease -> lifecycle(lease).alive(operation));
             default -> {
                 switch (operation.request()) {
                     case LeaseRevokeRequest revoke -> {
-                        life(revoke.getID()).revocation(operation);
-                        life(revoke.getID()).gone(operation);
+                        lifecycle(revoke.getID()).revocation(operation);
+                        lifecycle(revoke.getID()).gone(operation);
                     }
                     case PutRequest put -> {
                         if (put.getLease() != 0) {
-                            life(put.getLease()).alive(operation);
+                            lifecycle(put.getLease()).alive(operation);
                         }
                     }
                     default -> {}
@@ -152,12 +152,12 @@ public final class LeaseRules {
     private void noteRefusal(Operation operation, String text) {
         if (text.equals(Refusal.LEASE_NOT_FOUND.text())) {
             switch (operation.request()) {
-                case PutRequest put -> life(put.getLease()).gone(operation);
-                case LeaseRevokeRequest revoke -> life(revoke.getID()).gone(operation);
+                case PutRequest put -> lifecycle(put.getLease()).gone(operation);
+                case LeaseRevokeRequest revoke -> lifecycle(revoke.getID()).gone(operation);
                 default -> {}
             }
         } else if (text.equals(Refusal.LEASE_EXISTS.text()) && operation.request() instanceof LeaseGrantRequest grant) {
-            life(grant.getID()).alive(operation);
+            lifecycle(grant.getID()).alive(operation);
         }
     }
 
@@ -165,10 +165,10 @@ public final class LeaseRules {
         switch (operation.request()) {
             case LeaseGrantRequest grant -> {
                 unknownIds |= grant.getID() == 0;
-                life(grant.getID()).unknownGrant(operation);
+                lifecycle(grant.getID()).unknownGrant(operation);
             }
-            case LeaseRevokeRequest revoke -> life(revoke.getID()).revocation(operation);
-            case LeaseKeepAliveRequest renewal -> life(renewal.getID()).unknownRenewal(operation);
+            case LeaseRevokeRequest revoke -> lifecycle(revoke.getID()).revocation(operation);
+            case LeaseKeepAliveRequest renewal -> lifecycle(renewal.getID()).unknownRenewal(operation);
             default -> {}
         }
     }
@@ -181,7 +181,7 @@ public final class LeaseRules {
         }
         for (var kv : linearization.keysAt(linearization.revision())) {
             if (kv.getLease() != 0 && isWatched(kv.getKey())) {
-                life(kv.getLease()).alive(end, Transcript.kv(kv) + " is there in the end");
+                lifecycle(kv.getLease()).alive(end, Transcript.kv(kv) + " is there in the end");
             }
         }
     }
@@ -196,16 +196,16 @@ public final class LeaseRules {
 
     // Individual responses
 
-    private void checkAnswer(Operation operation) {
+    private void checkResponse(Operation operation) {
         if (!(operation.outcome() instanceof Outcome.Answered(var response))) {
             return;
         }
         switch (response) {
             case LeaseKeepAliveResponse renewed -> {
-                long asked = ((LeaseKeepAliveRequest) operation.request()).getID();
-                require(renewed.getID() == asked, operation, "that is another lease");
+                long requestedId = ((LeaseKeepAliveRequest) operation.request()).getID();
+                require(renewed.getID() == requestedId, operation, "that is another lease");
                 require(
-                        renewed.getTTL() <= 0 || life(asked).mayBeGranted(renewed.getTTL()),
+                        renewed.getTTL() <= 0 || lifecycle(requestedId).mayBeGranted(renewed.getTTL()),
                         operation,
                         "that time was not granted");
             }
@@ -222,15 +222,16 @@ public final class LeaseRules {
     private void checkList(Operation operation, List<Long> listed) {
         for (long id : listed) {
             require(
-                    unknownIds || life(id).mayExistBy(operation.ended()),
+                    unknownIds || lifecycle(id).mayExistBy(operation.ended()),
                     operation,
                     "nobody asked for lease " + Long.toHexString(id));
         }
-        for (var life : leases.values()) {
+        for (var lifecycle : leases.values()) {
             require(
-                    listed.contains(life.id()) || life.surelyUntil(operation, timeTolerance) <= operation.ended(),
+                    listed.contains(lifecycle.id())
+                            || lifecycle.certainlyAliveUntil(operation, timeTolerance) <= operation.ended(),
                     operation,
-                    "it lacks lease " + Long.toHexString(life.id()));
+                    "it lacks lease " + Long.toHexString(lifecycle.id()));
         }
     }
 
@@ -243,7 +244,7 @@ public final class LeaseRules {
     private void checkTimeToLive(
             Operation operation, LeaseTimeToLiveRequest request, LeaseTimeToLiveResponse response) {
         require(response.getID() == request.getID(), operation, "that is another lease");
-        long until = life(request.getID()).surelyUntil(operation, timeTolerance);
+        long until = lifecycle(request.getID()).certainlyAliveUntil(operation, timeTolerance);
         require(
                 until <= operation.ended() || response.getTTL() >= (until - operation.ended()) / SECOND - 1,
                 operation,
@@ -255,12 +256,15 @@ public final class LeaseRules {
                     "a lease that is gone has nothing");
             return;
         }
-        require(life(request.getID()).mayBeGranted(response.getGrantedTTL()), operation, "that time was not granted");
-        double most = response.getGrantedTTL() * (1 + timeTolerance.clockRate())
+        require(
+                lifecycle(request.getID()).mayBeGranted(response.getGrantedTTL()),
+                operation,
+                "that time was not granted");
+        double maxTtl = response.getGrantedTTL() * (1 + timeTolerance.clockRate())
                 + (double) timeTolerance.overdueNanos() / SECOND
                 + 1;
         require(
-                response.getTTL() <= most || response.getTTL() == TimeToLive.FOREVER_SECONDS,
+                response.getTTL() <= maxTtl || response.getTTL() == TimeToLive.FOREVER_SECONDS,
                 operation,
                 "more time is left than was granted");
         if (request.getKeys()) {
@@ -269,13 +273,13 @@ public final class LeaseRules {
     }
 
     private void checkKeys(Operation operation, long lease, LeaseTimeToLiveResponse response) {
-        var named = new HashSet<>(response.getKeysList());
-        require(named.size() == response.getKeysCount(), operation, "a key is named twice");
+        var reported = new HashSet<>(response.getKeysList());
+        require(reported.size() == response.getKeysCount(), operation, "a key is named twice");
         long newest = newestBy(operation.ended());
         var after = attached(lease, newest);
         for (long revision = newest; revision >= 1; revision--) {
             var before = attached(lease, revision);
-            if (isBetween(before, named, after)) {
+            if (isBetween(before, reported, after)) {
                 return;
             }
             after = before;
@@ -294,9 +298,9 @@ public final class LeaseRules {
 
     /// Returns whether the reported keys lie between two revisions. TimeToLive runs concurrently with apply, so it
     /// may see part of a transaction.
-    private static boolean isBetween(Set<ByteString> before, Set<ByteString> named, Set<ByteString> after) {
-        return named.stream().allMatch(key -> before.contains(key) || after.contains(key))
-                && before.stream().allMatch(key -> named.contains(key) || !after.contains(key));
+    private static boolean isBetween(Set<ByteString> before, Set<ByteString> reported, Set<ByteString> after) {
+        return reported.stream().allMatch(key -> before.contains(key) || after.contains(key))
+                && before.stream().allMatch(key -> reported.contains(key) || !after.contains(key));
     }
 
     private Set<ByteString> attached(long lease, long revision) {

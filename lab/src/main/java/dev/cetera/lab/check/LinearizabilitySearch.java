@@ -60,7 +60,7 @@ final class LinearizabilitySearch {
     private record Move(int call, long lease) {
         static final int NOBODY = -1;
 
-        static Move take(int call) {
+        static Move linearize(int call) {
             return new Move(call, 0);
         }
 
@@ -88,21 +88,21 @@ final class LinearizabilitySearch {
     }
 
     private final Depth depth;
-    private final CallIndex table;
+    private final CallIndex callIndex;
     private final RevisionObservations revisionObservations;
     private final RevisionObservations hints;
     private final SerializableReads serializableReads;
     private final Set<LeaseEnd> excluded;
     private final int maxSteps;
     private final Map<Long, Integer> grants = new HashMap<>();
-    private final Set<Long> mentioned = new TreeSet<>();
+    private final Set<Long> referencedLeases = new TreeSet<>();
     private final Map<Long, Long> lastUse = new HashMap<>();
-    private final Map<Integer, Long> onlyAt = new HashMap<>();
+    private final Map<Integer, Long> pinnedRevisions = new HashMap<>();
     private final Set<Tried> tried = new HashSet<>();
     private final List<Node> path = new ArrayList<>();
     private int steps;
     private int furthest = -1;
-    private String complaint = "";
+    private String furthestFailure = "";
 
     /// Prepares a search.
     ///
@@ -118,7 +118,7 @@ final class LinearizabilitySearch {
             Set<LeaseEnd> excluded,
             int maxSteps) {
         this.depth = depth;
-        this.table = new CallIndex(history, depth);
+        this.callIndex = new CallIndex(history, depth);
         this.revisionObservations = revisionObservations;
         this.hints = hints;
         this.serializableReads = new SerializableReads(history);
@@ -130,10 +130,10 @@ final class LinearizabilitySearch {
         noteUniquePuts(history);
     }
 
-    private State beginning() {
+    private State initialState() {
         var state = State.EMPTY;
         if (depth == Depth.KEYS) {
-            for (long lease : mentioned) {
+            for (long lease : referencedLeases) {
                 state = granted(state, lease);
             }
         }
@@ -147,7 +147,7 @@ final class LinearizabilitySearch {
     private void noteLeases(Operation operation) {
         for (var put : Requests.puts(operation.request())) {
             if (put.getLease() != 0) {
-                mentioned.add(put.getLease());
+                referencedLeases.add(put.getLease());
             }
         }
         var call = Call.of(operation);
@@ -181,30 +181,30 @@ final class LinearizabilitySearch {
                 .forEach((revision, keys) -> keys.values()
                         .forEach(kv -> seen.computeIfAbsent(new Value(kv.getKey(), kv.getValue()), _ -> new TreeSet<>())
                                 .add(revision)));
-        for (int number : table.unknowns()) {
-            for (var put : Requests.puts(table.call(number).request())) {
+        for (int number : callIndex.unknowns()) {
+            for (var put : Requests.puts(callIndex.call(number).request())) {
                 var value = new Value(put.getKey(), put.getValue());
                 var at = seen.get(value);
                 if (at != null
                         && at.size() == 1
                         && counts.getOrDefault(value, 0) == 1
                         && !copied.contains(put.getKey())) {
-                    onlyAt.put(number, at.first());
+                    pinnedRevisions.put(number, at.first());
                 }
             }
         }
     }
 
     Result run() {
-        enter(new Node(beginning(), null, 0));
+        enter(new Node(initialState(), null, 0));
         while (!path.isEmpty()) {
             var node = path.getLast();
             if (!node.refuted && isComplete(node.state)) {
-                var turns = path.stream()
+                var transitions = path.stream()
                         .map(one -> one.turn)
                         .filter(transition -> transition != null)
                         .toList();
-                return new Result.Found(turns, node.state);
+                return new Result.Found(transitions, node.state);
             }
             if (node.next == node.moves.size()) {
                 leave();
@@ -212,29 +212,29 @@ final class LinearizabilitySearch {
             }
             if (++steps > maxSteps) {
                 return new Result.Undecided(
-                        "no order was found in " + maxSteps + " steps; the furthest way ends so: " + complaint);
+                        "no order was found in " + maxSteps + " steps; the furthest way ends so: " + furthestFailure);
             }
             var move = node.moves.get(node.next++);
-            var before = table.progress();
-            var transition = carryOut(node.state, move);
+            var before = callIndex.progress();
+            var transition = applyMove(node.state, move);
             if (move.call() != Move.NOBODY) {
-                table.take(move.call());
+                callIndex.linearize(move.call());
             }
             enter(new Node(transition.after(), transition, before));
         }
-        return new Result.Impossible(complaint);
+        return new Result.Impossible(furthestFailure);
     }
 
     private boolean isComplete(State state) {
-        return table.isComplete() && state.revision() >= revisionObservations.newest();
+        return callIndex.isComplete() && state.revision() >= revisionObservations.newest();
     }
 
-    private Transition carryOut(State state, Move move) {
+    private Transition applyMove(State state, Move move) {
         if (move.call() == Move.NOBODY) {
             var after = state.endLease(move.lease());
             return new Transition(null, move.lease(), depth == Depth.KEYS ? granted(after, move.lease()) : after);
         }
-        var call = table.call(move.call());
+        var call = callIndex.call(move.call());
         long lease = call.request() instanceof LeaseRevokeRequest revoke ? revoke.getID() : 0;
         return new Transition(call, lease, state.apply(call.request()).after());
     }
@@ -242,35 +242,35 @@ final class LinearizabilitySearch {
     private void enter(Node node) {
         boolean isNewRevision = path.isEmpty() || path.getLast().state.revision() < node.state.revision();
         path.add(node);
-        if (isNewRevision && !agreesWithGlimpses(node.state)) {
+        if (isNewRevision && !matchesSerializableReads(node.state)) {
             node.refuted = true;
             return;
         }
-        if (settle(node.state) && (isComplete(node.state) || isNew(node.state))) {
+        if (linearizeReads(node.state) && (isComplete(node.state) || isNew(node.state))) {
             node.moves = moves(node.state);
         }
     }
 
-    private boolean agreesWithGlimpses(State state) {
+    private boolean matchesSerializableReads(State state) {
         var wrong = serializableReads.complaint(state);
-        if (wrong != null && table.progress() > furthest) {
-            furthest = table.progress();
-            complaint = wrong;
+        if (wrong != null && callIndex.progress() > furthest) {
+            furthest = callIndex.progress();
+            furthestFailure = wrong;
         }
         return wrong == null;
     }
 
     private boolean isNew(State state) {
-        return tried.add(new Tried(state.print(), table.print()));
+        return tried.add(new Tried(state.print(), callIndex.fingerprint()));
     }
 
     private void leave() {
         var node = path.removeLast();
-        table.backTo(node.progressBefore);
+        callIndex.backtrackTo(node.progressBefore);
     }
 
     private long limit(State state) {
-        return Math.min(table.limit(), revisionObservations.knownBy(state.revision() + 1));
+        return Math.min(callIndex.limit(), revisionObservations.knownBy(state.revision() + 1));
     }
 
     // Calls without effects
@@ -278,29 +278,29 @@ final class LinearizabilitySearch {
     /// Linearizes all reads and rejected calls that match this state.
     ///
     /// @return false if a read at this revision has a wrong response
-    private boolean settle(State state) {
+    private boolean linearizeReads(State state) {
         boolean more = true;
         while (more) {
             more = false;
             long limit = limit(state);
-            for (int number : table.readsAt(state.revision())) {
-                var call = table.call(number);
+            for (int number : callIndex.readsAt(state.revision())) {
+                var call = callIndex.call(number);
                 if (call.called() > limit) {
                     break;
                 }
-                if (!table.isDone(number)) {
+                if (!callIndex.isDone(number)) {
                     if (!call.fits(state.apply(call.request()))) {
-                        complain(state, call);
+                        recordMismatch(state, call);
                         return false;
                     }
-                    table.take(number);
+                    callIndex.linearize(number);
                     more = true;
                 }
             }
-            for (int number : table.others(limit)) {
-                var call = table.call(number);
+            for (int number : callIndex.others(limit)) {
+                var call = callIndex.call(number);
                 if (call.kind() == Call.Kind.REFUSED && call.fits(state.apply(call.request()))) {
-                    table.take(number);
+                    callIndex.linearize(number);
                     more = true;
                 }
             }
@@ -308,10 +308,10 @@ final class LinearizabilitySearch {
         return true;
     }
 
-    private void complain(State state, Call call) {
-        if (table.progress() > furthest) {
-            furthest = table.progress();
-            complaint = Transcript.line(call.operation()) + " does not fit at revision " + state.revision()
+    private void recordMismatch(State state, Call call) {
+        if (callIndex.progress() > furthest) {
+            furthest = callIndex.progress();
+            furthestFailure = Transcript.line(call.operation()) + " does not fit at revision " + state.revision()
                     + ": there it would be "
                     + Transcript.outcome(state.apply(call.request()).outcome());
         }
@@ -321,55 +321,55 @@ final class LinearizabilitySearch {
 
     private List<Move> moves(State state) {
         long limit = limit(state);
-        var open = table.others(limit);
+        var open = callIndex.others(limit);
         var moves = new ArrayList<Move>();
         addGrants(state, open, moves);
-        boolean mayLeave = table.mayLeave(state.revision());
-        int write = table.writeOf(state.revision() + 1);
+        boolean mayLeave = callIndex.mayLeave(state.revision());
+        int write = callIndex.writeOf(state.revision() + 1);
         boolean isKnown = state.revision() < revisionObservations.newest();
         if (mayLeave && write >= 0) {
             addWrite(state, write, limit, moves);
         }
         for (int number : open) {
-            var call = table.call(number);
+            var call = callIndex.call(number);
             switch (call.kind()) {
                 case COMPACTION -> {
                     if (call.from() == state.revision()) {
                         if (call.fits(state.apply(call.request()))) {
-                            moves.add(Move.take(number));
+                            moves.add(Move.linearize(number));
                         } else {
-                            complain(state, call);
+                            recordMismatch(state, call);
                         }
                     }
                 }
-                case REVOCATION -> addSilentRevocation(state, number, limit, moves);
-                case REFUSED -> addDemands(state, call, limit, moves);
+                case REVOCATION -> addKeylessRevocation(state, number, limit, moves);
+                case REFUSED -> addMovesForRejection(state, call, limit, moves);
                 default -> {}
             }
         }
         // These moves come last: until the calls above are linearized, later requests are not eligible, and only lease
         // expiries could explain the revision. A revision that no client observed is tried only to explain a response.
         if (mayLeave && (write < 0 || !isKnown)) {
-            addUnanswered(state, open, limit, moves);
+            addUnacknowledged(state, open, limit, moves);
         }
         if (moves.isEmpty()) {
-            complainOfNothing(state);
+            recordDeadEnd(state);
         }
         return moves;
     }
 
-    private void complainOfNothing(State state) {
-        var urgent = table.mostUrgent();
+    private void recordDeadEnd(State state) {
+        var urgent = callIndex.earliestPending();
         if (urgent != null && urgent.kind() == Call.Kind.REFUSED) {
-            complain(state, urgent);
+            recordMismatch(state, urgent);
         }
-        if (table.progress() > furthest) {
-            furthest = table.progress();
+        if (callIndex.progress() > furthest) {
+            furthest = callIndex.progress();
             long next = state.revision() + 1;
-            int write = table.writeOf(next);
-            complaint = "after revision " + state.revision() + " "
+            int write = callIndex.writeOf(next);
+            furthestFailure = "after revision " + state.revision() + " "
                     + (write >= 0
-                            ? Transcript.line(table.call(write).operation()) + " would have to come"
+                            ? Transcript.line(callIndex.call(write).operation()) + " would have to come"
                             : "nothing can have made revision " + next)
                     + (urgent == null ? "" : ", and before it " + Transcript.line(urgent.operation()));
         }
@@ -377,19 +377,19 @@ final class LinearizabilitySearch {
 
     private void addGrants(State state, List<Integer> open, List<Move> moves) {
         for (int number : open) {
-            var call = table.call(number);
+            var call = callIndex.call(number);
             if (call.kind() == Call.Kind.GRANT && state.revision() <= call.until()) {
                 if (call.fits(state.apply(call.request()))) {
-                    moves.add(Move.take(number));
+                    moves.add(Move.linearize(number));
                 } else if (call.request() instanceof LeaseGrantRequest grant) {
-                    addSilentEnd(state, grant.getID(), moves);
+                    addKeylessExpiry(state, grant.getID(), moves);
                 }
             }
         }
     }
 
     private void addWrite(State state, int number, long limit, List<Move> moves) {
-        var call = table.call(number);
+        var call = callIndex.call(number);
         if (call.called() > limit) {
             return;
         }
@@ -399,34 +399,35 @@ final class LinearizabilitySearch {
                 && revisionObservations.allow(
                         step.after().revision(),
                         step.after().eventsOf(step.after().revision()))) {
-            moves.add(Move.take(number));
+            moves.add(Move.linearize(number));
             return;
         }
         if (step.outcome() instanceof Refused(var why) && why == Refusal.LEASE_NOT_FOUND) {
             addUnknownGrants(state, call, limit, moves);
         }
-        complain(state, call);
+        recordMismatch(state, call);
     }
 
     /// Adds the candidate causes of the next revision, which no acknowledged write created.
-    private void addUnanswered(State state, List<Integer> open, long limit, List<Move> moves) {
+    private void addUnacknowledged(State state, List<Integer> open, long limit, List<Move> moves) {
         var likely = new ArrayList<Move>();
         var others = new ArrayList<Move>();
         for (int number : open) {
-            var call = table.call(number);
+            var call = callIndex.call(number);
             if (call.kind() == Call.Kind.REVOCATION && state.revision() < call.until()) {
-                addIfAllowed(state, Move.take(number), likely, others);
+                addIfAllowed(state, Move.linearize(number), likely, others);
             }
         }
-        for (int number : table.unknowns()) {
-            var call = table.call(number);
+        for (int number : callIndex.unknowns()) {
+            var call = callIndex.call(number);
             if (call.called() > limit) {
                 break;
             }
-            if (!table.isDone(number) && onlyAt.getOrDefault(number, state.revision() + 1) == state.revision() + 1) {
+            if (!callIndex.isDone(number)
+                    && pinnedRevisions.getOrDefault(number, state.revision() + 1) == state.revision() + 1) {
                 var step = state.apply(call.request());
                 if (step.after().revision() > state.revision()) {
-                    addIfAllowed(state, Move.take(number), likely, others);
+                    addIfAllowed(state, Move.linearize(number), likely, others);
                 } else if (step.outcome() instanceof Refused(var why) && why == Refusal.LEASE_NOT_FOUND) {
                     addUnknownGrants(state, call, limit, others);
                 }
@@ -454,7 +455,7 @@ final class LinearizabilitySearch {
     }
 
     private void addIfAllowed(State state, Move move, List<Move> likely, List<Move> others) {
-        var after = carryOut(state, move).after();
+        var after = applyMove(state, move).after();
         if (after.revision() == state.revision()) {
             return;
         }
@@ -465,50 +466,50 @@ final class LinearizabilitySearch {
     }
 
     /// Adds the revocation of a lease without keys, which creates no revision.
-    private void addSilentRevocation(State state, int number, long limit, List<Move> moves) {
-        var call = table.call(number);
+    private void addKeylessRevocation(State state, int number, long limit, List<Move> moves) {
+        var call = callIndex.call(number);
         var step = state.apply(call.request());
         if (!call.fits(step)) {
-            complain(state, call);
+            recordMismatch(state, call);
             if (call.request() instanceof LeaseRevokeRequest revoke) {
                 addUnknownGrant(state, revoke.getID(), limit, moves);
             }
         } else if (step.after().revision() == state.revision() && state.revision() <= call.until()) {
-            moves.add(Move.take(number));
+            moves.add(Move.linearize(number));
         }
     }
 
     // Deferred effects
 
     /// Adds the moves that could explain a rejected call.
-    private void addDemands(State state, Call refused, long limit, List<Move> moves) {
+    private void addMovesForRejection(State state, Call refused, long limit, List<Move> moves) {
         if (refused.isRefusedFor(Refusal.LEASE_NOT_FOUND)) {
             for (var put : Requests.puts(refused.request())) {
-                addSilentEnd(state, put.getLease(), moves);
+                addKeylessExpiry(state, put.getLease(), moves);
             }
         } else {
             // The call failed for another reason, so its leases must have existed.
             addUnknownGrants(state, refused, limit, moves);
         }
         switch (refused.request()) {
-            case LeaseRevokeRequest revoke -> addSilentEnd(state, revoke.getID(), moves);
+            case LeaseRevokeRequest revoke -> addKeylessExpiry(state, revoke.getID(), moves);
             case LeaseGrantRequest grant -> addUnknownGrant(state, grant.getID(), limit, moves);
             default -> {}
         }
-        for (int number : table.unknowns()) {
-            var call = table.call(number);
+        for (int number : callIndex.unknowns()) {
+            var call = callIndex.call(number);
             if (call.called() > limit) {
                 break;
             }
-            if (!table.isDone(number)
+            if (!callIndex.isDone(number)
                     && call.request() instanceof CompactionRequest
                     && call.fits(state.apply(call.request()))) {
-                moves.add(Move.take(number));
+                moves.add(Move.linearize(number));
             }
         }
     }
 
-    private static void addSilentEnd(State state, long lease, List<Move> moves) {
+    private static void addKeylessExpiry(State state, long lease, List<Move> moves) {
         var move = Move.end(lease);
         if (lease != 0 && state.hasLease(lease) && state.attached(lease).isEmpty() && !moves.contains(move)) {
             moves.add(move);
@@ -524,12 +525,12 @@ final class LinearizabilitySearch {
     }
 
     private void addUnknownGrant(State state, long lease, long limit, List<Move> moves) {
-        for (int number : table.unknowns()) {
-            var move = Move.take(number);
-            if (!table.isDone(number)
+        for (int number : callIndex.unknowns()) {
+            var move = Move.linearize(number);
+            if (!callIndex.isDone(number)
                     && !state.hasLease(lease)
-                    && table.call(number).called() <= limit
-                    && table.call(number).request() instanceof LeaseGrantRequest grant
+                    && callIndex.call(number).called() <= limit
+                    && callIndex.call(number).request() instanceof LeaseGrantRequest grant
                     && grant.getID() == lease
                     && !moves.contains(move)) {
                 moves.add(move);

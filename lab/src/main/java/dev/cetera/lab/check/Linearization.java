@@ -28,21 +28,21 @@ public final class Linearization {
         }
     }
 
-    private final List<RevisionRecord> chapters;
+    private final List<RevisionRecord> records;
     private final State last;
     private final @Nullable String undecided;
 
-    private Linearization(List<RevisionRecord> chapters, State last, @Nullable String undecided) {
-        this.chapters = List.copyOf(chapters);
+    private Linearization(List<RevisionRecord> records, State last, @Nullable String undecided) {
+        this.records = List.copyOf(records);
         this.last = last;
         this.undecided = undecided;
     }
 
     /// Returns a decided linearization.
     ///
-    /// @param chapters one record per revision, contiguous from revision 2
-    static Linearization of(List<RevisionRecord> chapters, State last) {
-        return new Linearization(chapters, last, null);
+    /// @param records one record per revision, contiguous from revision 2
+    static Linearization of(List<RevisionRecord> records, State last) {
+        return new Linearization(records, last, null);
     }
 
     static Linearization undecided(String why) {
@@ -62,17 +62,17 @@ public final class Linearization {
 
     /// Returns one record per revision, starting at revision 2.
     public List<RevisionRecord> chapters() {
-        return chapters;
+        return records;
     }
 
     /// Returns the newest known revision.
     public long revision() {
-        return chapters.size() + 1L;
+        return records.size() + 1L;
     }
 
     /// Returns the record of a revision between 2 and [#revision].
     public RevisionRecord chapter(long revision) {
-        return chapters.get((int) revision - 2);
+        return records.get((int) revision - 2);
     }
 
     /// Returns all key-values at a revision, sorted by key.

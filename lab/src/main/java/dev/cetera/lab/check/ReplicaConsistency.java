@@ -88,11 +88,11 @@ public final class ReplicaConsistency {
             var value = cursor.value();
             switch (bucket) {
                 case META -> {
-                    if (!isOwn(key)) {
+                    if (!isMemberLocal(key)) {
                         rows.put(ByteString.copyFrom(key), shortened(value));
                     }
                 }
-                case MEMBERS -> rows.put(ByteString.copyFrom(key), asKnown(value));
+                case MEMBERS -> rows.put(ByteString.copyFrom(key), normalizedMember(value));
                 case KEY -> {
                     var row = ByteString.copyFrom(key);
                     if (Revision.mainOf(key) <= compacted) {
@@ -111,12 +111,12 @@ public final class ReplicaConsistency {
         return rows;
     }
 
-    private static boolean isOwn(byte[] metaKey) {
+    private static boolean isMemberLocal(byte[] metaKey) {
         return Arrays.equals(metaKey, "term".getBytes(UTF_8))
                 || Arrays.stream(MetaKey.values()).anyMatch(own -> Arrays.equals(own.bytes(), metaKey));
     }
 
-    private static ByteString asKnown(byte[] json) {
+    private static ByteString normalizedMember(byte[] json) {
         try {
             var member = JsonParser.parseString(new String(json, UTF_8)).getAsJsonObject();
             if (!isPublished(member)) {

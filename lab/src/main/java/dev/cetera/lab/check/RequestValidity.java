@@ -46,9 +46,9 @@ final class RequestValidity {
         if (range.getKey().isEmpty()) {
             return Refusal.EMPTY_KEY;
         }
-        boolean isOdd =
+        boolean isUnrecognized =
                 range.getSortTarget() == SortTarget.UNRECOGNIZED || range.getSortOrder() == SortOrder.UNRECOGNIZED;
-        return isOdd ? Refusal.INVALID_SORT_OPTION : null;
+        return isUnrecognized ? Refusal.INVALID_SORT_OPTION : null;
     }
 
     private static @Nullable Refusal put(PutRequest put) {
@@ -62,8 +62,8 @@ final class RequestValidity {
     }
 
     private static @Nullable Refusal txn(TxnRequest txn, int budget) {
-        int most = Math.max(txn.getCompareCount(), Math.max(txn.getSuccessCount(), txn.getFailureCount()));
-        if (most > budget) {
+        int opCount = Math.max(txn.getCompareCount(), Math.max(txn.getSuccessCount(), txn.getFailureCount()));
+        if (opCount > budget) {
             return Refusal.TOO_MANY_OPS;
         }
         if (txn.getCompareList().stream().map(Compare::getKey).anyMatch(ByteString::isEmpty)) {
@@ -74,7 +74,7 @@ final class RequestValidity {
                 case REQUEST_RANGE -> range(op.getRequestRange());
                 case REQUEST_PUT -> put(op.getRequestPut());
                 case REQUEST_DELETE_RANGE -> key(op.getRequestDeleteRange().getKey());
-                case REQUEST_TXN -> txn(op.getRequestTxn(), budget - most);
+                case REQUEST_TXN -> txn(op.getRequestTxn(), budget - opCount);
                 case REQUEST_NOT_SET -> Refusal.KEY_NOT_FOUND;
             };
             if (why != null) {
@@ -99,7 +99,7 @@ final class RequestValidity {
         for (var op : ops) {
             if (op.hasRequestDeleteRange()) {
                 var delete = op.getRequestDeleteRange();
-                all.deletions().add(literally(delete));
+                all.deletions().add(literalRange(delete));
             }
         }
         for (var op : ops) {
@@ -138,7 +138,7 @@ final class RequestValidity {
 
     /// Returns the deleted range as etcd's duplicate check sees it: a zero byte is a literal range end and does not
     /// mean "unbounded".
-    private static KeyRange literally(DeleteRangeRequest delete) {
+    private static KeyRange literalRange(DeleteRangeRequest delete) {
         return delete.getRangeEnd().isEmpty()
                 ? KeyRange.of(delete.getKey(), delete.getRangeEnd())
                 : new KeyRange(delete.getKey(), delete.getRangeEnd());

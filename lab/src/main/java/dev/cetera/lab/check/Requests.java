@@ -19,7 +19,7 @@ final class Requests {
     private Requests() {}
 
     /// Returns whether the request belongs to the Auth service.
-    static boolean isAboutAccounts(Message request) {
+    static boolean isAuthRequest(Message request) {
         return request.getDescriptorForType().getName().startsWith("Auth");
     }
 

@@ -42,7 +42,7 @@ public final class RevisionAlgebra {
     private final Map<Long, Operation> writers = new HashMap<>();
     private final Map<Version, KeyValue> versions = new HashMap<>();
     private final Map<String, Long> memberIds = new HashMap<>();
-    private final Map<String, List<HeaderObservation>> shownBy = new TreeMap<>();
+    private final Map<String, List<HeaderObservation>> headersByMember = new TreeMap<>();
     private long clusterId;
 
     private RevisionAlgebra(History history) {
@@ -59,12 +59,12 @@ public final class RevisionAlgebra {
     private void check() {
         for (var operation : history.operations()) {
             if (operation.outcome() instanceof Outcome.Answered(var response)) {
-                checkAnswer(operation, response);
+                checkResponse(operation, response);
             }
         }
-        history.watches().forEach(watch -> watch.legs().forEach(this::checkLeg));
+        history.watches().forEach(watch -> watch.legs().forEach(this::checkStream));
         var uptimeIntervals = new UptimeIntervals(history);
-        shownBy.forEach((member, shown) -> checkOrder(member, shown, uptimeIntervals));
+        headersByMember.forEach((member, headers) -> checkOrder(member, headers, uptimeIntervals));
     }
 
     private Violation violation(String where, String complaint) {
@@ -79,11 +79,12 @@ public final class RevisionAlgebra {
 
     // Individual responses
 
-    private void checkAnswer(Operation operation, Message response) {
+    private void checkResponse(Operation operation, Message response) {
         var where = Transcript.line(operation);
         var header = Requests.header(response);
         checkHeader(operation.member(), header, where);
-        shownBy.computeIfAbsent(operation.member(), _ -> new ArrayList<>())
+        headersByMember
+                .computeIfAbsent(operation.member(), _ -> new ArrayList<>())
                 .add(new HeaderObservation(operation.called(), operation.ended(), header, where));
         if (!showsKeys(response)) {
             return;
@@ -162,12 +163,12 @@ public final class RevisionAlgebra {
     private void checkNumbers(KeyValue kv, long revision, String where) {
         long created = kv.getCreateRevision();
         long modified = kv.getModRevision();
-        boolean counts = kv.getVersion() >= 1
+        boolean isConsistent = kv.getVersion() >= 1
                 && created >= 2
                 && created <= modified
                 && (kv.getVersion() == 1) == (created == modified)
                 && kv.getVersion() - 1 <= modified - created;
-        require(counts, where, "no key can be so: " + Transcript.kv(kv));
+        require(isConsistent, where, "no key can be so: " + Transcript.kv(kv));
         require(modified <= revision, where, "it is newer than the revision shown: " + Transcript.kv(kv));
     }
 
@@ -177,7 +178,7 @@ public final class RevisionAlgebra {
 
     // Watches
 
-    private void checkLeg(Watch.WatchStream watchStream) {
+    private void checkStream(Watch.WatchStream watchStream) {
         var where = Transcript.line(watchStream);
         for (var timedResponse : watchStream.told()) {
             var header = timedResponse.response().getHeader();
@@ -207,10 +208,10 @@ public final class RevisionAlgebra {
 
     /// Checks that a call sees at least the revision and term of every call that ended before it began. This holds
     /// only between restarts, because a member may lose state that it had not persisted.
-    private void checkOrder(String member, List<HeaderObservation> shown, UptimeIntervals uptimeIntervals) {
-        var byAnswer = new ArrayList<>(shown);
-        byAnswer.sort((a, b) -> Long.compare(a.latest(), b.latest()));
-        var byCall = new ArrayList<>(shown);
+    private void checkOrder(String member, List<HeaderObservation> headers, UptimeIntervals uptimeIntervals) {
+        var byResponse = new ArrayList<>(headers);
+        byResponse.sort((a, b) -> Long.compare(a.latest(), b.latest()));
+        var byCall = new ArrayList<>(headers);
         byCall.sort((a, b) -> Long.compare(a.earliest(), b.earliest()));
         for (var interval : uptimeIntervals.of(member)) {
             long revision = 0;
@@ -220,8 +221,8 @@ public final class RevisionAlgebra {
                 if (!interval.contains(one.earliest(), one.latest())) {
                     continue;
                 }
-                for (; answered < byAnswer.size() && byAnswer.get(answered).latest() < one.earliest(); answered++) {
-                    var earlier = byAnswer.get(answered);
+                for (; answered < byResponse.size() && byResponse.get(answered).latest() < one.earliest(); answered++) {
+                    var earlier = byResponse.get(answered);
                     if (interval.contains(earlier.earliest(), earlier.latest())) {
                         revision = Math.max(revision, earlier.header().getRevision());
                         term = Math.max(term, earlier.header().getRaftTerm());

@@ -52,7 +52,7 @@ final class RevisionObservations {
     /// For each revision, the key orders in which watches received its events.
     private final Map<Long, Set<List<ByteString>>> orders = new HashMap<>();
 
-    private final Map<ByteString, List<UnchangedInterval>> quiet = new HashMap<>();
+    private final Map<ByteString, List<UnchangedInterval>> unchanged = new HashMap<>();
     private final List<Covered> covered = new ArrayList<>();
 
     /// For each observed revision, the time it was first observed. [#index] lowers it to the first observation of
@@ -129,7 +129,7 @@ final class RevisionObservations {
                     return false;
                 }
             }
-            for (var span : quiet.getOrDefault(key, List.of())) {
+            for (var span : unchanged.getOrDefault(key, List.of())) {
                 if (span.after() < revision && revision <= span.until()) {
                     return false;
                 }
@@ -142,9 +142,9 @@ final class RevisionObservations {
 
     private boolean isInOrder(long revision, List<Event> events) {
         var keys = events.stream().map(event -> event.getKv().getKey()).toList();
-        for (var told : orders.getOrDefault(revision, Set.of())) {
+        for (var order : orders.getOrDefault(revision, Set.of())) {
             int before = -1;
-            for (var key : told) {
+            for (var key : order) {
                 int place = keys.indexOf(key);
                 if (place < before) {
                     return false;
@@ -169,7 +169,7 @@ final class RevisionObservations {
     private void add(Operation operation) {
         if (operation.outcome() instanceof Outcome.Answered(var response)) {
             long shown = Requests.header(response).getRevision();
-            see(shown, operation.ended());
+            observeRevision(shown, operation.ended());
             var call = Call.of(operation);
             if (call != null && call.from() == call.until()) {
                 lastRead.merge(call.from(), call.called(), Math::max);
@@ -178,7 +178,7 @@ final class RevisionObservations {
         }
     }
 
-    private void see(long revision, long at) {
+    private void observeRevision(long revision, long at) {
         knownBy.merge(revision, at, Math::min);
     }
 
@@ -190,21 +190,21 @@ final class RevisionObservations {
             case RangeResponse ranged
             when request instanceof RangeRequest range -> {
                 long at = range.getRevision() > 0 ? range.getRevision() : shown;
-                ranged.getKvsList().forEach(kv -> show(kv, at, range.getKeysOnly()));
+                ranged.getKvsList().forEach(kv -> observeKeyValue(kv, at, range.getKeysOnly()));
             }
             case PutResponse put -> {
                 if (put.hasPrevKv()) {
-                    show(put.getPrevKv(), shown - 1, false);
+                    observeKeyValue(put.getPrevKv(), shown - 1, false);
                 }
             }
             case DeleteRangeResponse deleted
             when request instanceof DeleteRangeRequest -> {
                 for (var kv : deleted.getPrevKvsList()) {
-                    show(kv, shown - 1, false);
+                    observeKeyValue(kv, shown - 1, false);
                     deletions.computeIfAbsent(shown, _ -> new HashSet<>()).add(kv.getKey());
                 }
             }
-            case TxnResponse txn when request instanceof TxnRequest asked -> add(asked, txn, shown);
+            case TxnResponse txn when request instanceof TxnRequest txnRequest -> add(txnRequest, txn, shown);
             default -> {}
         }
     }
@@ -232,8 +232,10 @@ final class RevisionObservations {
     }
 
     /// Records that a key-value was current at a revision.
-    private void show(KeyValue kv, long at, boolean withoutValue) {
-        quiet.computeIfAbsent(kv.getKey(), _ -> new ArrayList<>()).add(new UnchangedInterval(kv.getModRevision(), at));
+    private void observeKeyValue(KeyValue kv, long at, boolean withoutValue) {
+        unchanged
+                .computeIfAbsent(kv.getKey(), _ -> new ArrayList<>())
+                .add(new UnchangedInterval(kv.getModRevision(), at));
         if (!withoutValue) {
             puts.computeIfAbsent(kv.getModRevision(), _ -> new HashMap<>()).putIfAbsent(kv.getKey(), kv);
         }
@@ -248,14 +250,14 @@ final class RevisionObservations {
             if (response.getCreated() && from <= 0) {
                 from = response.getHeader().getRevision() + 1;
             }
-            see(response.getHeader().getRevision(), timedResponse.at());
+            observeRevision(response.getHeader().getRevision(), timedResponse.at());
             if (ExpectedWatchStream.isBookmark(response)) {
                 last = Math.max(last, response.getHeader().getRevision());
             }
             addOrder(response.getEventsList());
             for (var event : response.getEventsList()) {
                 last = Math.max(last, event.getKv().getModRevision());
-                see(event.getKv().getModRevision(), timedResponse.at());
+                observeRevision(event.getKv().getModRevision(), timedResponse.at());
                 add(event);
             }
         }
@@ -274,9 +276,9 @@ final class RevisionObservations {
             keys.computeIfAbsent(event.getKv().getModRevision(), _ -> new ArrayList<>())
                     .add(event.getKv().getKey());
         }
-        keys.forEach((revision, told) -> {
-            if (told.size() > 1) {
-                orders.computeIfAbsent(revision, _ -> new HashSet<>()).add(told);
+        keys.forEach((revision, order) -> {
+            if (order.size() > 1) {
+                orders.computeIfAbsent(revision, _ -> new HashSet<>()).add(order);
             }
         });
     }
@@ -284,14 +286,14 @@ final class RevisionObservations {
     private void add(Event event) {
         long revision = event.getKv().getModRevision();
         if (event.getType() == Event.EventType.PUT) {
-            show(event.getKv(), revision, false);
+            observeKeyValue(event.getKv(), revision, false);
         } else {
             deletions
                     .computeIfAbsent(revision, _ -> new HashSet<>())
                     .add(event.getKv().getKey());
         }
         if (event.hasPrevKv()) {
-            show(event.getPrevKv(), revision - 1, false);
+            observeKeyValue(event.getPrevKv(), revision - 1, false);
         }
     }
 

@@ -27,7 +27,7 @@ public final class StrictSerializability {
     private static final String NAME = "StrictSerializability";
     static final int MAX_STEPS = 400_000;
 
-    private static final Set<String> BY_REQUEST = Set.of(
+    private static final Set<String> VALIDATION_ERRORS = Set.of(
             Refusal.EMPTY_KEY.text(),
             Refusal.VALUE_PROVIDED.text(),
             Refusal.LEASE_PROVIDED.text(),
@@ -60,13 +60,13 @@ public final class StrictSerializability {
 
     private Linearization check(int maxSteps) {
         history.operations().forEach(this::checkRefusal);
-        var told = RevisionObservations.of(history, RevisionObservations.Trust.TOLD);
-        checkCount(told.newest());
+        var hints = RevisionObservations.of(history, RevisionObservations.Trust.TOLD);
+        checkCount(hints.newest());
         var impossible = new ArrayList<String>();
         // A watch may have received wrong events or missed some. In that case a lower trust level finds an order, and
         // the watch checkers report the violation.
         for (var trust : RevisionObservations.Trust.values()) {
-            var linearization = search(RevisionObservations.of(history, trust), told, maxSteps, impossible);
+            var linearization = search(RevisionObservations.of(history, trust), hints, maxSteps, impossible);
             if (linearization != null) {
                 return linearization;
             }
@@ -89,16 +89,17 @@ public final class StrictSerializability {
             List<String> impossible) {
         Linearization linearization = null;
         for (var depth : LinearizabilitySearch.Depth.values()) {
-            linearization = switch (new LinearizabilitySearch(
-                            history, depth, revisionObservations, hints, excluded, maxSteps)
-                    .run()) {
-                case LinearizabilitySearch.Result.Found(var turns, var last) -> tell(turns, last, revisionObservations);
-                case LinearizabilitySearch.Result.Undecided(var why) -> Linearization.undecided(why);
-                case LinearizabilitySearch.Result.Impossible(var why) -> {
-                    impossible.add(why);
-                    yield null;
-                }
-            };
+            linearization =
+                    switch (new LinearizabilitySearch(history, depth, revisionObservations, hints, excluded, maxSteps)
+                            .run()) {
+                        case LinearizabilitySearch.Result.Found(var transitions, var last) ->
+                            toLinearization(transitions, last, revisionObservations);
+                        case LinearizabilitySearch.Result.Undecided(var why) -> Linearization.undecided(why);
+                        case LinearizabilitySearch.Result.Impossible(var why) -> {
+                            impossible.add(why);
+                            yield null;
+                        }
+                    };
             if (linearization == null || !linearization.isDecided()) {
                 return linearization;
             }
@@ -106,25 +107,25 @@ public final class StrictSerializability {
         return linearization;
     }
 
-    private static Linearization tell(
-            List<LinearizabilitySearch.Transition> turns, State last, RevisionObservations revisionObservations) {
-        var chapters = new ArrayList<Linearization.RevisionRecord>();
+    private static Linearization toLinearization(
+            List<LinearizabilitySearch.Transition> transitions, State last, RevisionObservations revisionObservations) {
+        var records = new ArrayList<Linearization.RevisionRecord>();
         long notBefore = Long.MIN_VALUE;
-        for (var transition : turns) {
+        for (var transition : transitions) {
             long revision = transition.after().revision();
             var call = transition.call();
             boolean isPlaced = call != null
                     && switch (call.kind()) {
                         case WRITE, COMPACTION -> true;
-                        case UNKNOWN, REVOCATION -> revision > chapters.size() + 1;
+                        case UNKNOWN, REVOCATION -> revision > records.size() + 1;
                         case READ, GRANT, REFUSED -> false;
                     };
             if (call != null && isPlaced) {
                 notBefore = Math.max(notBefore, call.called());
             }
-            if (revision > chapters.size() + 1) {
+            if (revision > records.size() + 1) {
                 notBefore = Math.max(notBefore, revisionObservations.lastReadOf(revision - 1));
-                chapters.add(new Linearization.RevisionRecord(
+                records.add(new Linearization.RevisionRecord(
                         revision,
                         transition.after().eventsOf(revision),
                         call == null ? null : call.operation(),
@@ -133,20 +134,20 @@ public final class StrictSerializability {
                         revisionObservations.knownBy(revision)));
             }
         }
-        return Linearization.of(chapters, last);
+        return Linearization.of(records, last);
     }
 
     // Checks that need no search
 
     /// Checks that a request fails validation if and only if it is invalid.
     private void checkRefusal(Operation operation) {
-        var wanted = RequestValidity.refusal(operation.request());
-        if (operation.outcome() instanceof Outcome.Answered && wanted != null) {
-            throw violation(Transcript.line(operation) + ": must be refused, " + wanted.text());
+        var expected = RequestValidity.refusal(operation.request());
+        if (operation.outcome() instanceof Outcome.Answered && expected != null) {
+            throw violation(Transcript.line(operation) + ": must be refused, " + expected.text());
         }
         if (operation.outcome() instanceof Outcome.Refused refused
-                && wanted == null
-                && BY_REQUEST.contains(refused.text())) {
+                && expected == null
+                && VALIDATION_ERRORS.contains(refused.text())) {
             throw violation(Transcript.line(operation) + ": there is nothing wrong with the request");
         }
         if (operation.outcome() instanceof Outcome.Refused refused
@@ -158,12 +159,12 @@ public final class StrictSerializability {
 
     /// Checks that there are enough requests to account for all observed revisions.
     private void checkCount(long newest) {
-        long makers = history.operations().stream()
+        long writers = history.operations().stream()
                 .filter(operation -> !(operation.request() instanceof RangeRequest))
                 .count();
-        if (newest - 1 > makers) {
+        if (newest - 1 > writers) {
             throw violation(
-                    "revision " + newest + " was seen, and only " + makers + " requests can have made revisions");
+                    "revision " + newest + " was seen, and only " + writers + " requests can have made revisions");
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.List;
 ///     if that cannot be guaranteed for all members
 public record TimeTolerance(double clockRate, long overdueNanos, List<ElectionWindow> upheavals, long currentSince) {
     /// The time that members need to catch up after the last election window.
-    private static final long UNTIL_CURRENT = 2_000_000_000;
+    private static final long CATCH_UP_NANOS = 2_000_000_000;
 
     /// The interval in which a leader may have been replaced. Both ends are equal if the exact time is known.
     public record ElectionWindow(long from, long until) {}
@@ -33,6 +33,6 @@ public record TimeTolerance(double clockRate, long overdueNanos, List<ElectionWi
     /// Returns a tolerance that allows leader changes and lagging members only before `nanos`.
     public static TimeTolerance calmSince(long nanos, double clockRate, long overdueNanos) {
         var electionWindow = new ElectionWindow(Long.MIN_VALUE, nanos);
-        return new TimeTolerance(clockRate, overdueNanos, List.of(electionWindow), nanos + UNTIL_CURRENT);
+        return new TimeTolerance(clockRate, overdueNanos, List.of(electionWindow), nanos + CATCH_UP_NANOS);
     }
 }

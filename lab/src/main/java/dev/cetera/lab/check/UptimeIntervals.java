@@ -34,13 +34,13 @@ final class UptimeIntervals {
                 }
             }
         }
-        streams.forEach((member, lives) -> byMember.put(member, joined(lives)));
+        streams.forEach((member, intervals) -> byMember.put(member, joined(intervals)));
     }
 
-    private static List<Interval> joined(List<Interval> lives) {
-        lives.sort(Comparator.comparingLong(Interval::from));
+    private static List<Interval> joined(List<Interval> intervals) {
+        intervals.sort(Comparator.comparingLong(Interval::from));
         var joined = new ArrayList<Interval>();
-        for (var interval : lives) {
+        for (var interval : intervals) {
             var last = joined.isEmpty() ? null : joined.getLast();
             if (last != null && interval.from() <= last.until()) {
                 joined.set(joined.size() - 1, new Interval(last.from(), Math.max(last.until(), interval.until())));

@@ -35,7 +35,7 @@ public final class Violation extends AssertionError {
 
     /// Returns this violation with a smaller history that violates the same guarantee. If that history fails
     /// differently, the message includes both descriptions.
-    Violation shownBy(Violation smaller) {
+    Violation withShrunkHistory(Violation smaller) {
         var other = smaller.complaint.equals(complaint) ? "" : smaller.complaint;
         var shown = new Violation(guarantee, complaint, smaller.history, other);
         shown.setStackTrace(getStackTrace());

@@ -20,13 +20,13 @@ final class WatchAtomic {
     }
 
     private static void checkFragments(ExpectedWatchStream expectedWatchStream) {
-        var told = expectedWatchStream.leg().told();
-        for (int i = 0; i + 1 < told.size(); i++) {
-            var part = told.get(i).response();
-            var next = told.get(i + 1).response();
-            boolean goesOn = next.getEventsCount() > 0
+        var responses = expectedWatchStream.watchStream().told();
+        for (int i = 0; i + 1 < responses.size(); i++) {
+            var part = responses.get(i).response();
+            var next = responses.get(i + 1).response();
+            boolean continues = next.getEventsCount() > 0
                     && next.getHeader().getRevision() == part.getHeader().getRevision();
-            if (part.getFragment() && !goesOn) {
+            if (part.getFragment() && !continues) {
                 throw expectedWatchStream.violation(
                         NAME,
                         "the response of revision " + part.getHeader().getRevision() + " came in fragments and"
@@ -37,22 +37,22 @@ final class WatchAtomic {
 
     private static void checkRevision(ExpectedWatchStream expectedWatchStream, int first) {
         var arrivals = expectedWatchStream.arrivals();
-        var told = expectedWatchStream.leg().told();
+        var responses = expectedWatchStream.watchStream().told();
         long revision = arrivals.get(first).revision();
         int end = first;
         while (end < arrivals.size() && arrivals.get(end).revision() == revision) {
             int previous = arrivals.get(Math.max(first, end - 1)).response();
             if (arrivals.get(end).response() != previous
-                    && !told.get(previous).response().getFragment()) {
+                    && !responses.get(previous).response().getFragment()) {
                 throw expectedWatchStream.violation(
                         NAME, "the events of revision " + revision + " came in two responses");
             }
             end++;
         }
         int last = arrivals.get(end - 1).response();
-        boolean goesOn = told.get(last).response().getFragment() && last == told.size() - 1;
+        boolean continues = responses.get(last).response().getFragment() && last == responses.size() - 1;
         int wanted = expectedWatchStream.wanted(revision).size();
-        if (end - first < wanted && !goesOn) {
+        if (end - first < wanted && !continues) {
             throw expectedWatchStream.violation(
                     NAME, "of the " + wanted + " events of revision " + revision + " came " + (end - first));
         }

@@ -10,41 +10,43 @@ final class WatchBookmarkable {
     private static final String NAME = "WatchBookmarkable";
 
     /// The maximum number of revisions in one response (etcd's `watchBatchMaxRevs`).
-    private static final int MOST_REVISIONS = 1000;
+    private static final int MAX_BATCH_REVISIONS = 1000;
 
     private WatchBookmarkable() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        if (expectedWatchStream.first() == ExpectedWatchStream.NOWHERE) {
+        if (expectedWatchStream.first() == ExpectedWatchStream.UNKNOWN_START) {
             return;
         }
         long next = expectedWatchStream.first();
-        long marked = 0;
+        long bookmark = 0;
         int revisions = 0;
-        for (var timedResponse : expectedWatchStream.leg().told()) {
+        for (var timedResponse : expectedWatchStream.watchStream().told()) {
             var response = timedResponse.response();
-            long shown = response.getHeader().getRevision();
+            long headerRevision = response.getHeader().getRevision();
             for (var event : response.getEventsList()) {
                 long revision = event.getKv().getModRevision();
-                if (revision <= marked) {
+                if (revision <= bookmark) {
                     throw expectedWatchStream.violation(
-                            NAME, Transcript.event(event) + " came after a response of revision " + marked);
+                            NAME, Transcript.event(event) + " came after a response of revision " + bookmark);
                 }
-                if (revision > shown) {
+                if (revision > headerRevision) {
                     throw expectedWatchStream.violation(
-                            NAME, Transcript.event(event) + " came under the revision " + shown);
+                            NAME, Transcript.event(event) + " came under the revision " + headerRevision);
                 }
                 revisions += revision >= next ? 1 : 0;
                 next = Math.max(next, revision + 1);
             }
-            if (ExpectedWatchStream.isBookmark(response) && shown < expectedWatchStream.first() - 1) {
+            if (ExpectedWatchStream.isBookmark(response) && headerRevision < expectedWatchStream.first() - 1) {
                 throw expectedWatchStream.violation(
-                        NAME, "it came to revision " + shown + ", and begins with " + expectedWatchStream.first());
+                        NAME,
+                        "it came to revision " + headerRevision + ", and begins with " + expectedWatchStream.first());
             }
-            if (ExpectedWatchStream.isBookmark(response) || (isLastOfEvents(response) && revisions < MOST_REVISIONS)) {
-                checkNothingIsLeft(expectedWatchStream, next, shown);
-                marked = Math.max(marked, shown);
-                next = Math.max(next, shown + 1);
+            if (ExpectedWatchStream.isBookmark(response)
+                    || (isLastOfEvents(response) && revisions < MAX_BATCH_REVISIONS)) {
+                checkNoneMissing(expectedWatchStream, next, headerRevision);
+                bookmark = Math.max(bookmark, headerRevision);
+                next = Math.max(next, headerRevision + 1);
             }
             revisions = response.getFragment() ? revisions : 0;
         }
@@ -54,16 +56,16 @@ final class WatchBookmarkable {
         return response.getEventsCount() > 0 && !response.getFragment();
     }
 
-    private static void checkNothingIsLeft(ExpectedWatchStream expectedWatchStream, long from, long marked) {
-        if (marked > expectedWatchStream.story().revision()) {
-            throw expectedWatchStream.violation(NAME, "it came to revision " + marked + ", which nobody else knows");
+    private static void checkNoneMissing(ExpectedWatchStream expectedWatchStream, long from, long bookmark) {
+        if (bookmark > expectedWatchStream.linearization().revision()) {
+            throw expectedWatchStream.violation(NAME, "it came to revision " + bookmark + ", which nobody else knows");
         }
-        for (long revision = from; revision <= marked; revision++) {
+        for (long revision = from; revision <= bookmark; revision++) {
             var wanted = expectedWatchStream.wanted(revision);
             if (!wanted.isEmpty()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "it came to revision " + marked + ", and " + Transcript.event(wanted.getFirst())
+                        "it came to revision " + bookmark + ", and " + Transcript.event(wanted.getFirst())
                                 + " had not come");
             }
         }

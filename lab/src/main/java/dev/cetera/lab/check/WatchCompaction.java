@@ -12,11 +12,11 @@ final class WatchCompaction {
     private WatchCompaction() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        var told = expectedWatchStream.leg().told();
-        if (told.isEmpty()) {
+        var responses = expectedWatchStream.watchStream().told();
+        if (responses.isEmpty()) {
             return;
         }
-        var last = told.getLast();
+        var last = responses.getLast();
         long compacted = last.response().getCompactRevision();
         if (compacted != 0) {
             checkCancelled(expectedWatchStream, compacted, last.at());
@@ -27,15 +27,15 @@ final class WatchCompaction {
     }
 
     private static void checkCancelled(ExpectedWatchStream expectedWatchStream, long compacted, long at) {
-        if (!expectedWatchStream.leg().told().getLast().response().getCanceled()) {
+        if (!expectedWatchStream.watchStream().told().getLast().response().getCanceled()) {
             throw expectedWatchStream.violation(NAME, "a compaction was told of, and it goes on");
         }
         if (expectedWatchStream.compactionsBy(at).noneMatch(compaction -> compaction.getRevision() == compacted)) {
             throw expectedWatchStream.violation(NAME, "revision " + compacted + " was never compacted");
         }
-        long asked = expectedWatchStream.leg().request().getStartRevision();
-        long next = asked != 0 ? asked : expectedWatchStream.first();
-        for (var timedResponse : expectedWatchStream.leg().told()) {
+        long requested = expectedWatchStream.watchStream().request().getStartRevision();
+        long next = requested != 0 ? requested : expectedWatchStream.first();
+        for (var timedResponse : expectedWatchStream.watchStream().told()) {
             for (var event : timedResponse.response().getEventsList()) {
                 next = Math.max(next, event.getKv().getModRevision() + 1);
             }
@@ -52,19 +52,19 @@ final class WatchCompaction {
     /// Checks that a member that acknowledged a compaction accepts no watch below it, unless it may have restarted
     /// since.
     private static void checkNotCompacted(ExpectedWatchStream expectedWatchStream) {
-        var watchStream = expectedWatchStream.leg();
+        var watchStream = expectedWatchStream.watchStream();
         long start = watchStream.request().getStartRevision();
         if (start == 0) {
             return;
         }
-        var lives = new UptimeIntervals(expectedWatchStream.history()).of(watchStream.member());
+        var uptimes = new UptimeIntervals(expectedWatchStream.history()).of(watchStream.member());
         for (var operation : expectedWatchStream.history().operations()) {
             boolean compacts = operation.outcome() instanceof Outcome.Answered
                     && operation.request() instanceof CompactionRequest compaction
                     && compaction.getRevision() > start
                     && isBefore(operation, expectedWatchStream);
             if (compacts
-                    && lives.stream()
+                    && uptimes.stream()
                             .anyMatch(interval ->
                                     interval.from() <= operation.called() && watchStream.asked() <= interval.until())) {
                 throw expectedWatchStream.violation(
@@ -74,7 +74,7 @@ final class WatchCompaction {
     }
 
     private static boolean isBefore(Operation operation, ExpectedWatchStream expectedWatchStream) {
-        return operation.member().equals(expectedWatchStream.leg().member())
-                && operation.ended() < expectedWatchStream.leg().asked();
+        return operation.member().equals(expectedWatchStream.watchStream().member())
+                && operation.ended() < expectedWatchStream.watchStream().asked();
     }
 }

@@ -12,23 +12,26 @@ final class WatchExact {
 
     static void check(ExpectedWatchStream expectedWatchStream) {
         for (var arrival : expectedWatchStream.arrivals()) {
-            var event = happened(expectedWatchStream, arrival);
+            var event = expectedEvent(expectedWatchStream, arrival);
             if (event == null) {
                 throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " never happened");
             }
             if (arrival.at()
-                    < expectedWatchStream.story().chapter(arrival.revision()).notBefore()) {
+                    < expectedWatchStream
+                            .linearization()
+                            .chapter(arrival.revision())
+                            .notBefore()) {
                 throw expectedWatchStream.violation(
                         NAME, Transcript.event(arrival.event()) + " was told before it can have happened");
             }
-            var complaint = checkBefore(expectedWatchStream, arrival, event);
+            var complaint = checkPrevKv(expectedWatchStream, arrival, event);
             if (complaint != null) {
                 throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + ": " + complaint);
             }
         }
     }
 
-    private static @Nullable Event happened(
+    private static @Nullable Event expectedEvent(
             ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
         return expectedWatchStream.wanted(arrival.revision()).stream()
                 .filter(event -> event.getType() == arrival.event().getType()
@@ -37,22 +40,22 @@ final class WatchExact {
                 .orElse(null);
     }
 
-    private static @Nullable String checkBefore(
-            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival, Event happened) {
-        boolean asked = expectedWatchStream.leg().request().getPrevKv();
+    private static @Nullable String checkPrevKv(
+            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival, Event expected) {
+        boolean wantsPrevKv = expectedWatchStream.watchStream().request().getPrevKv();
         if (!arrival.event().hasPrevKv()) {
-            boolean mayBeMissing = !asked
-                    || !happened.hasPrevKv()
+            boolean mayBeMissing = !wantsPrevKv
+                    || !expected.hasPrevKv()
                     || expectedWatchStream
                             .compactionsBy(arrival.at())
                             .anyMatch(compaction -> compaction.getRevision() >= arrival.revision());
-            return mayBeMissing ? null : "there was " + Transcript.kv(happened.getPrevKv()) + " before";
+            return mayBeMissing ? null : "there was " + Transcript.kv(expected.getPrevKv()) + " before";
         }
-        if (!asked) {
+        if (!wantsPrevKv) {
             return "nobody asked for what was before";
         }
-        return arrival.event().getPrevKv().equals(happened.getPrevKv())
+        return arrival.event().getPrevKv().equals(expected.getPrevKv())
                 ? null
-                : "there was " + (happened.hasPrevKv() ? Transcript.kv(happened.getPrevKv()) : "nothing") + " before";
+                : "there was " + (expected.hasPrevKv() ? Transcript.kv(expected.getPrevKv()) : "nothing") + " before";
     }
 }

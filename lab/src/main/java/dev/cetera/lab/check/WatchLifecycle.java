@@ -11,19 +11,19 @@ final class WatchLifecycle {
     private WatchLifecycle() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        var told = expectedWatchStream.leg().told();
-        if (told.isEmpty()) {
+        var responses = expectedWatchStream.watchStream().told();
+        if (responses.isEmpty()) {
             if (expectedWatchStream.isFinished()) {
                 throw expectedWatchStream.violation(NAME, "it was never created");
             }
             return;
         }
-        for (int i = 0; i < told.size(); i++) {
-            var response = told.get(i).response();
+        for (int i = 0; i < responses.size(); i++) {
+            var response = responses.get(i).response();
             if (response.getCreated() != (i == 0)) {
                 throw expectedWatchStream.violation(NAME, i == 0 ? "it was not created first" : "it was created twice");
             }
-            if (response.getCanceled() && i < told.size() - 1) {
+            if (response.getCanceled() && i < responses.size() - 1) {
                 throw expectedWatchStream.violation(NAME, "something came after it was cancelled");
             }
         }
@@ -32,11 +32,11 @@ final class WatchLifecycle {
     }
 
     private static void checkIds(ExpectedWatchStream expectedWatchStream) {
-        var told = expectedWatchStream.leg().told();
-        long id = told.getFirst().response().getWatchId();
-        for (var one : told) {
-            boolean isNamed = one.response().getWatchId() == id || ExpectedWatchStream.isBookmark(one.response());
-            if (!isNamed) {
+        var responses = expectedWatchStream.watchStream().told();
+        long id = responses.getFirst().response().getWatchId();
+        for (var one : responses) {
+            boolean hasExpectedId = one.response().getWatchId() == id || ExpectedWatchStream.isBookmark(one.response());
+            if (!hasExpectedId) {
                 throw expectedWatchStream.violation(
                         NAME,
                         "its id was " + id + ", and then " + one.response().getWatchId());
@@ -45,7 +45,7 @@ final class WatchLifecycle {
     }
 
     private static void checkEnd(ExpectedWatchStream expectedWatchStream) {
-        var watchStream = expectedWatchStream.leg();
+        var watchStream = expectedWatchStream.watchStream();
         var last = watchStream.told().getLast().response();
         if (watchStream.end() == Watch.End.CANCELED_BY_MEMBER && !last.getCanceled()) {
             throw expectedWatchStream.violation(NAME, "it was cancelled without a word");
@@ -53,15 +53,15 @@ final class WatchLifecycle {
         if (last.getCanceled() && (watchStream.end() == Watch.End.HISTORY || watchStream.end() == Watch.End.BROKEN)) {
             throw expectedWatchStream.violation(NAME, "it was cancelled, and goes on");
         }
-        boolean canBe = !expectedWatchStream.range().isEmpty();
+        boolean hasValidRange = !expectedWatchStream.range().isEmpty();
         boolean forNoReason = last.getCanceled()
                 && watchStream.end() == Watch.End.CANCELED_BY_MEMBER
                 && last.getCompactRevision() == 0
                 && last.getCancelReason().isEmpty();
-        if (forNoReason && canBe) {
+        if (forNoReason && hasValidRange) {
             throw expectedWatchStream.violation(NAME, "it was cancelled for no reason");
         }
-        if (!canBe && !last.getCanceled()) {
+        if (!hasValidRange && !last.getCanceled()) {
             throw expectedWatchStream.violation(NAME, "it was created for a range without keys");
         }
     }

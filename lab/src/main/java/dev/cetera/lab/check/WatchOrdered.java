@@ -9,7 +9,7 @@ final class WatchOrdered {
     static void check(ExpectedWatchStream expectedWatchStream) {
         ExpectedWatchStream.Arrival before = null;
         for (var arrival : expectedWatchStream.arrivals()) {
-            if (before != null && isBehind(expectedWatchStream, before, arrival)) {
+            if (before != null && isOutOfOrder(expectedWatchStream, before, arrival)) {
                 throw expectedWatchStream.violation(
                         NAME, Transcript.event(arrival.event()) + " came behind " + Transcript.event(before.event()));
             }
@@ -17,20 +17,20 @@ final class WatchOrdered {
         }
     }
 
-    private static boolean isBehind(
+    private static boolean isOutOfOrder(
             ExpectedWatchStream expectedWatchStream,
             ExpectedWatchStream.Arrival before,
             ExpectedWatchStream.Arrival arrival) {
         if (before.revision() != arrival.revision()) {
             return before.revision() > arrival.revision();
         }
-        int earlier = place(expectedWatchStream, before);
-        int later = place(expectedWatchStream, arrival);
+        int earlier = position(expectedWatchStream, before);
+        int later = position(expectedWatchStream, arrival);
         return earlier >= 0 && later >= 0 && earlier > later;
     }
 
     /// Returns the event's position within its revision, or -1 if it never happened.
-    private static int place(ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
+    private static int position(ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
         var events = expectedWatchStream.wanted(arrival.revision());
         for (int i = 0; i < events.size(); i++) {
             var event = events.get(i);

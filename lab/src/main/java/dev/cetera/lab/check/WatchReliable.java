@@ -11,7 +11,7 @@ final class WatchReliable {
     private WatchReliable() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        if (expectedWatchStream.first() == ExpectedWatchStream.NOWHERE) {
+        if (expectedWatchStream.first() == ExpectedWatchStream.UNKNOWN_START) {
             return;
         }
         var arrivals = expectedWatchStream.arrivals();
@@ -22,19 +22,25 @@ final class WatchReliable {
         }
         if (expectedWatchStream.isFinished()) {
             checkNothingBetween(
-                    expectedWatchStream, next, expectedWatchStream.story().revision());
+                    expectedWatchStream,
+                    next,
+                    expectedWatchStream.linearization().revision());
         }
     }
 
     private static void checkNothingBetween(ExpectedWatchStream expectedWatchStream, long from, long until) {
         for (long revision = from;
-                revision <= Math.min(until, expectedWatchStream.story().revision());
+                revision <= Math.min(until, expectedWatchStream.linearization().revision());
                 revision++) {
             var wanted = expectedWatchStream.wanted(revision);
             if (!wanted.isEmpty()) {
-                var created =
-                        expectedWatchStream.leg().told().getFirst().response().getHeader();
-                boolean inThePast = expectedWatchStream.leg().request().getStartRevision() != 0
+                var created = expectedWatchStream
+                        .watchStream()
+                        .told()
+                        .getFirst()
+                        .response()
+                        .getHeader();
+                boolean inThePast = expectedWatchStream.watchStream().request().getStartRevision() != 0
                         && revision <= created.getRevision();
                 throw expectedWatchStream.violation(
                         inThePast ? RESUMABLE : NAME, Transcript.event(wanted.getFirst()) + " did not come");

@@ -87,59 +87,60 @@ public record AuthModel(
         if (!enabled) {
             return true;
         }
-        var who = request.getHeader();
+        var header = request.getHeader();
         if (request.hasPut()) {
-            return mayPut(who, request.getPut(), keysOfLease);
+            return mayPut(header, request.getPut(), keysOfLease);
         }
         if (request.hasDeleteRange()) {
-            return mayDelete(who, request.getDeleteRange());
+            return mayDelete(header, request.getDeleteRange());
         }
         if (request.hasTxn()) {
-            return mayTxn(who, request.getTxn())
-                    && mayInDepth(who, request.getTxn(), keysOfLease, Releases.applying(cluster));
+            return mayTxn(header, request.getTxn())
+                    && mayTxnRecursively(header, request.getTxn(), keysOfLease, Releases.applying(cluster));
         }
         if (request.hasLeaseRevoke()) {
-            return (Feature.SKIPS_LEASE_KEYS_FOR_ROOT.in(Releases.applying(cluster)) && isRoot(who))
+            return (Feature.SKIPS_LEASE_KEYS_FOR_ROOT.in(Releases.applying(cluster)) && isRoot(header))
                     || mayWriteAll(
-                            who, keysOfLease.apply(request.getLeaseRevoke().getID()));
+                            header, keysOfLease.apply(request.getLeaseRevoke().getID()));
         }
         if (request.hasAuthUserGet()) {
-            return isRoot(who) || request.getAuthUserGet().getName().equals(who.getUsername());
+            return isRoot(header) || request.getAuthUserGet().getName().equals(header.getUsername());
         }
         if (request.hasAuthRoleGet()) {
-            return isRoot(who)
-                    || rolesOf(who.getUsername())
+            return isRoot(header)
+                    || rolesOf(header.getUsername())
                             .contains(request.getAuthRoleGet().getRole());
         }
-        return !isAboutAccounts(request) || request.hasAuthenticate() || isRoot(who);
+        return !isAboutAccounts(request) || request.hasAuthenticate() || isRoot(header);
     }
 
     /// Returns whether a user may watch a range under the current permissions. The range is encoded as in a request.
     public boolean mayWatch(String user, ByteString key, ByteString rangeEnd) {
-        var who = RequestHeader.newBuilder()
+        var header = RequestHeader.newBuilder()
                 .setUsername(user)
                 .setAuthRevision(revision)
                 .build();
-        return !enabled || may(who, Use.READ, KeyRange.of(key, rangeEnd));
+        return !enabled || may(header, Use.READ, KeyRange.of(key, rangeEnd));
     }
 
     /// Checks a transaction's compares, put keys and deletes. Put options, ranges and nested transactions are not
     /// checked here.
-    private boolean mayTxn(RequestHeader who, TxnRequest txn) {
+    private boolean mayTxn(RequestHeader header, TxnRequest txn) {
         var ops = new ArrayList<RequestOp>(txn.getSuccessList());
         ops.addAll(txn.getFailureList());
         return txn.getCompareList().stream()
-                        .allMatch(compare -> may(who, Use.READ, KeyRange.of(compare.getKey(), compare.getRangeEnd())))
+                        .allMatch(
+                                compare -> may(header, Use.READ, KeyRange.of(compare.getKey(), compare.getRangeEnd())))
                 && ops.stream().allMatch(op -> switch (op.getRequestCase()) {
-                    case REQUEST_PUT -> mayWrite(who, op.getRequestPut().getKey());
-                    case REQUEST_DELETE_RANGE -> mayDelete(who, op.getRequestDeleteRange());
+                    case REQUEST_PUT -> mayWrite(header, op.getRequestPut().getKey());
+                    case REQUEST_DELETE_RANGE -> mayDelete(header, op.getRequestDeleteRange());
                     case REQUEST_RANGE, REQUEST_TXN, REQUEST_NOT_SET -> true;
                 });
     }
 
     /// Checks a transaction's ranges and, if the release does so, its put options and nested transactions.
-    private boolean mayInDepth(
-            RequestHeader who,
+    private boolean mayTxnRecursively(
+            RequestHeader header,
             TxnRequest txn,
             LongFunction<? extends Collection<ByteString>> keysOfLease,
             Version release) {
@@ -147,47 +148,47 @@ public record AuthModel(
         ops.addAll(txn.getFailureList());
         return ops.stream().allMatch(op -> switch (op.getRequestCase()) {
             case REQUEST_PUT ->
-                !Feature.CHECKS_TXN_PUT_OPTIONS.in(release) || mayPut(who, op.getRequestPut(), keysOfLease);
+                !Feature.CHECKS_TXN_PUT_OPTIONS.in(release) || mayPut(header, op.getRequestPut(), keysOfLease);
             case REQUEST_RANGE ->
                 may(
-                        who,
+                        header,
                         Use.READ,
                         KeyRange.of(
                                 op.getRequestRange().getKey(),
                                 op.getRequestRange().getRangeEnd()));
             case REQUEST_TXN ->
                 !Feature.CHECKS_NESTED_TXN.in(release)
-                        || (mayTxn(who, op.getRequestTxn())
-                                && mayInDepth(who, op.getRequestTxn(), keysOfLease, release));
+                        || (mayTxn(header, op.getRequestTxn())
+                                && mayTxnRecursively(header, op.getRequestTxn(), keysOfLease, release));
             case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> true;
         });
     }
 
     private boolean mayPut(
-            RequestHeader who, PutRequest put, LongFunction<? extends Collection<ByteString>> keysOfLease) {
-        return mayWrite(who, put.getKey())
-                && (put.getLease() == 0 || mayWriteAll(who, keysOfLease.apply(put.getLease())))
-                && (!put.getPrevKv() || may(who, Use.READ, KeyRange.of(put.getKey(), ByteString.EMPTY)));
+            RequestHeader header, PutRequest put, LongFunction<? extends Collection<ByteString>> keysOfLease) {
+        return mayWrite(header, put.getKey())
+                && (put.getLease() == 0 || mayWriteAll(header, keysOfLease.apply(put.getLease())))
+                && (!put.getPrevKv() || may(header, Use.READ, KeyRange.of(put.getKey(), ByteString.EMPTY)));
     }
 
-    private boolean mayDelete(RequestHeader who, DeleteRangeRequest delete) {
+    private boolean mayDelete(RequestHeader header, DeleteRangeRequest delete) {
         var range = KeyRange.of(delete.getKey(), delete.getRangeEnd());
-        return may(who, Use.WRITE, range) && (!delete.getPrevKv() || may(who, Use.READ, range));
+        return may(header, Use.WRITE, range) && (!delete.getPrevKv() || may(header, Use.READ, range));
     }
 
-    private boolean mayWriteAll(RequestHeader who, Collection<ByteString> keys) {
-        return keys.stream().allMatch(key -> mayWrite(who, key));
+    private boolean mayWriteAll(RequestHeader header, Collection<ByteString> keys) {
+        return keys.stream().allMatch(key -> mayWrite(header, key));
     }
 
-    private boolean mayWrite(RequestHeader who, ByteString key) {
-        return may(who, Use.WRITE, KeyRange.of(key, ByteString.EMPTY));
+    private boolean mayWrite(RequestHeader header, ByteString key) {
+        return may(header, Use.WRITE, KeyRange.of(key, ByteString.EMPTY));
     }
 
-    private boolean may(RequestHeader who, Use use, KeyRange range) {
-        if (who.getAuthRevision() < revision) {
+    private boolean may(RequestHeader header, Use use, KeyRange range) {
+        if (header.getAuthRevision() < revision) {
             return false;
         }
-        var roleNames = rolesOf(who.getUsername());
+        var roleNames = rolesOf(header.getUsername());
         var granted = roleNames.stream()
                 .flatMap(role -> roles.getOrDefault(role, List.of()).stream())
                 .filter(permission -> isFor(permission, use))
@@ -206,8 +207,8 @@ public record AuthModel(
         };
     }
 
-    private boolean isRoot(RequestHeader who) {
-        return rolesOf(who.getUsername()).contains(ROOT);
+    private boolean isRoot(RequestHeader header) {
+        return rolesOf(header.getUsername()).contains(ROOT);
     }
 
     private SortedSet<String> rolesOf(String user) {
@@ -273,9 +274,10 @@ public record AuthModel(
         }
         if (request.hasAuthUserRevokeRole()) {
             var revoke = request.getAuthUserRevokeRole();
-            boolean isRoots = revoke.getName().equals(ROOT) && revoke.getRole().equals(ROOT);
+            boolean isRootsOwnRole =
+                    revoke.getName().equals(ROOT) && revoke.getRole().equals(ROOT);
             var roleNames = changed.get(revoke.getName());
-            return !(enabled && isRoots) && roleNames != null && roleNames.remove(revoke.getRole());
+            return !(enabled && isRootsOwnRole) && roleNames != null && roleNames.remove(revoke.getRole());
         }
         return false;
     }

@@ -36,12 +36,12 @@ final class KeysHash {
     }
 
     private static List<Change> changes(RevisionState revisionState, Map<ByteString, Change> newest) {
-        var moments = new ArrayList<RevisionState>();
+        var states = new ArrayList<RevisionState>();
         for (var at = revisionState; at != null; at = at.before()) {
-            moments.add(at);
+            states.add(at);
         }
         var changes = new ArrayList<Change>();
-        for (var at : moments.reversed()) {
+        for (var at : states.reversed()) {
             for (int sub = 0; sub < at.events().size(); sub++) {
                 var change = new Change(at.revision(), sub, at.events().get(sub));
                 changes.add(change);

@@ -13,7 +13,7 @@ import java.util.Comparator;
 final class RangeModel {
     private RangeModel() {}
 
-    static RangeResponse answer(SortedTree<ByteString, KeyValue> keys, RangeRequest request, long revision) {
+    static RangeResponse evaluate(SortedTree<ByteString, KeyValue> keys, RangeRequest request, long revision) {
         var range = KeyRange.of(request.getKey(), request.getRangeEnd());
         var found = keys.between(range.from(), range.end());
         var response =
@@ -22,16 +22,16 @@ final class RangeModel {
             return response.build();
         }
         long limit = request.getLimit();
-        var shown =
+        var results =
                 new ArrayList<>(found.stream().filter(kv -> passes(request, kv)).toList());
         boolean sorted = request.getSortOrder() != SortOrder.NONE;
-        if (!sorted && limit > 0 && shown.size() == found.size() && !hasFilters(request)) {
+        if (!sorted && limit > 0 && results.size() == found.size() && !hasFilters(request)) {
             // With a sort target but no sort order, etcd sorts only the first `limit + 1` keys.
-            shown = new ArrayList<>(shown.subList(0, (int) Math.min(shown.size(), limit + 1)));
+            results = new ArrayList<>(results.subList(0, (int) Math.min(results.size(), limit + 1)));
         }
-        shown.sort(order(request));
-        boolean more = limit > 0 && shown.size() > limit;
-        for (var kv : more ? shown.subList(0, (int) limit) : shown) {
+        results.sort(order(request));
+        boolean more = limit > 0 && results.size() > limit;
+        for (var kv : more ? results.subList(0, (int) limit) : results) {
             response.addKvs(request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv);
         }
         return response.setMore(more).build();
@@ -50,8 +50,8 @@ final class RangeModel {
     }
 
     /// Returns whether the number is within the inclusive bounds, where 0 means unbounded.
-    private static boolean isWithin(long least, long number, long most) {
-        return (least == 0 || least <= number) && (most == 0 || number <= most);
+    private static boolean isWithin(long min, long number, long max) {
+        return (min == 0 || min <= number) && (max == 0 || number <= max);
     }
 
     private static Comparator<KeyValue> order(RangeRequest request) {

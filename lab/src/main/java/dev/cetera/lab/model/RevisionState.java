@@ -42,15 +42,15 @@ record RevisionState(
     }
 
     /// Returns the state at a revision between the first and this one.
-    RevisionState at(long asked) {
+    RevisionState at(long target) {
         var revisionState = this;
-        while (revisionState.revision > asked) {
+        while (revisionState.revision > target) {
             var nearer = revisionState.before;
             if (nearer == null) {
-                throw new IllegalArgumentException("there is no revision " + asked);
+                throw new IllegalArgumentException("there is no revision " + target);
             }
             revisionState =
-                    revisionState.jump != null && revisionState.jump.revision >= asked ? revisionState.jump : nearer;
+                    revisionState.jump != null && revisionState.jump.revision >= target ? revisionState.jump : nearer;
         }
         return revisionState;
     }

@@ -41,13 +41,13 @@ public final class State {
     private final RevisionState now;
     private final long compacted;
     private final SortedTree<Long, Long> ttls;
-    private final long leasesPrint;
+    private final long leasesFingerprint;
 
-    private State(RevisionState now, long compacted, SortedTree<Long, Long> ttls, long leasesPrint) {
+    private State(RevisionState now, long compacted, SortedTree<Long, Long> ttls, long leasesFingerprint) {
         this.now = now;
         this.compacted = compacted;
         this.ttls = ttls;
-        this.leasesPrint = leasesPrint;
+        this.leasesFingerprint = leasesFingerprint;
     }
 
     // Queries
@@ -101,7 +101,7 @@ public final class State {
 
     /// Returns a fingerprint of all revisions, the compacted revision and the lease IDs. Collisions are very unlikely.
     public long print() {
-        return (now.print() ^ leasesPrint) * 0x9E3779B97F4A7C15L + compacted;
+        return (now.print() ^ leasesFingerprint) * 0x9E3779B97F4A7C15L + compacted;
     }
 
     /// Returns etcd's HashKV at a revision, given the compacted revision. Returns null if a compacted store has no
@@ -138,7 +138,7 @@ public final class State {
         }
         var response =
                 CompactionResponse.newBuilder().setHeader(header(revision())).build();
-        return new Step(new State(now, revision, ttls, leasesPrint), new Done<>(response));
+        return new Step(new State(now, revision, ttls, leasesFingerprint), new Done<>(response));
     }
 
     private Step grant(LeaseGrantRequest request) {
@@ -151,7 +151,7 @@ public final class State {
         }
         var response = LeaseGrantResponse.newBuilder().setID(id).setTTL(request.getTTL());
         return new Step(
-                new State(now, compacted, ttls.with(id, request.getTTL()), leasesPrint ^ print(id)),
+                new State(now, compacted, ttls.with(id, request.getTTL()), leasesFingerprint ^ print(id)),
                 new Done<>(response.build()));
     }
 
@@ -162,7 +162,7 @@ public final class State {
         }
         var txnModel = new TxnModel(this, now, ttls);
         attached(id).forEach(txnModel::delete);
-        return new State(txnModel.moment(), compacted, ttls.without(id), leasesPrint ^ print(id));
+        return new State(txnModel.revisionState(), compacted, ttls.without(id), leasesFingerprint ^ print(id));
     }
 
     private static long print(long lease) {
@@ -171,7 +171,7 @@ public final class State {
     }
 
     State movedTo(RevisionState revisionState) {
-        return new State(revisionState, compacted, ttls, leasesPrint);
+        return new State(revisionState, compacted, ttls, leasesFingerprint);
     }
 
     Step refused(Refusal why) {

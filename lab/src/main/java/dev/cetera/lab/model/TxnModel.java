@@ -43,12 +43,12 @@ final class TxnModel {
         return events.isEmpty() ? start.revision() : start.revision() + 1;
     }
 
-    RevisionState moment() {
+    RevisionState revisionState() {
         return events.isEmpty() ? start : start.next(keys, events);
     }
 
     private State.Step done(Message response) {
-        return new State.Step(events.isEmpty() ? state : state.movedTo(moment()), new Done<>(response));
+        return new State.Step(events.isEmpty() ? state : state.movedTo(revisionState()), new Done<>(response));
     }
 
     // Single requests
@@ -147,9 +147,9 @@ final class TxnModel {
     }
 
     private RangeResponse read(RangeRequest request) {
-        long asked = request.getRevision();
-        var source = asked <= 0 ? keys : start.at(asked).keys();
-        return RangeModel.answer(source, request, revision());
+        long requested = request.getRevision();
+        var source = requested <= 0 ? keys : start.at(requested).keys();
+        return RangeModel.evaluate(source, request, revision());
     }
 
     // Transactions: evaluate the compares, validate the chosen operations, then run them
@@ -214,11 +214,11 @@ final class TxnModel {
 
     /// Validates the revision of a range in a transaction. Unlike in a standalone range, a negative revision counts
     /// as compacted.
-    private @Nullable Refusal checkedRange(long asked) {
-        if (asked > start.revision()) {
+    private @Nullable Refusal checkedRange(long requested) {
+        if (requested > start.revision()) {
             return Refusal.FUTURE_REVISION;
         }
-        return asked != 0 && asked < state.compacted() ? Refusal.COMPACTED : null;
+        return requested != 0 && requested < state.compacted() ? Refusal.COMPACTED : null;
     }
 
     private @Nullable Refusal rangeRefusal(Path path) {

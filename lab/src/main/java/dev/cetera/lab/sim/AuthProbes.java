@@ -47,12 +47,12 @@ final class AuthProbes {
         this.keys = keys;
     }
 
-    void come() {
+    void run() {
         for (var user : authModel.users().keySet()) {
             watch(user);
             renew(user);
             administer(user);
-            askForLeasedKeys(user);
+            requestLeaseKeys(user);
         }
     }
 
@@ -62,9 +62,9 @@ final class AuthProbes {
         for (var permissions : authModel.roles().values()) {
             for (var permission : permissions) {
                 for (var end : List.of(permission.getRangeEnd(), ByteString.EMPTY, NO_END)) {
-                    boolean may = node.mayWatch(permission.getKey().toByteArray(), end.toByteArray()) == null;
+                    boolean allowed = node.mayWatch(permission.getKey().toByteArray(), end.toByteArray()) == null;
                     compare(
-                            may,
+                            allowed,
                             authModel.mayWatch(user, permission.getKey(), end),
                             user,
                             () -> "watch from " + permission.getKey().toStringUtf8() + " to '" + end.toStringUtf8()
@@ -76,13 +76,13 @@ final class AuthProbes {
 
     /// Checks that a user may renew exactly the leases that it may revoke.
     private void renew(String user) {
-        var needs = needs(user);
+        var authorization = authorization(user);
         for (long lease : leases) {
             var end = request(user)
                     .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease))
                     .build();
             compare(
-                    needs.leaseRenew(lease) == null,
+                    authorization.leaseRenew(lease) == null,
                     authModel.allows(
                             end, this::attached, host.engine().membership().version()),
                     user,
@@ -91,13 +91,13 @@ final class AuthProbes {
     }
 
     private void administer(String user) {
-        var needs = needs(user);
+        var authorization = authorization(user);
         for (var kind : ADMINISTRATION) {
             var empty = request(user);
             var request =
                     empty.setField(kind, empty.newBuilderForField(kind).build()).build();
             compare(
-                    needs.request(request) == null,
+                    authorization.request(request) == null,
                     authModel.allows(
                             request, this::attached, host.engine().membership().version()),
                     user,
@@ -106,7 +106,7 @@ final class AuthProbes {
     }
 
     /// Requests a lease's keys, but only from the primary lessor, which does not need to forward the request.
-    private void askForLeasedKeys(String user) {
+    private void requestLeaseKeys(String user) {
         var leased = keys.stream().filter(kv -> kv.getLease() != 0).findFirst();
         if (leased.isEmpty()
                 || !authModel.enabled()
@@ -134,7 +134,7 @@ final class AuthProbes {
         });
     }
 
-    private Authorization needs(String user) {
+    private Authorization authorization(String user) {
         var machine = host.engine().machine();
         var authSnapshot = machine.accounts().now();
         return Authorization.door(
@@ -156,9 +156,9 @@ final class AuthProbes {
                 .toList();
     }
 
-    private void compare(boolean may, boolean should, String user, Supplier<String> what) {
+    private void compare(boolean allowed, boolean expected, String user, Supplier<String> what) {
         ReferenceLog.check(
-                may == should,
-                () -> host + (may ? " lets " : " doesn't let ") + user + " " + what.get() + " under " + authModel);
+                allowed == expected,
+                () -> host + (allowed ? " lets " : " doesn't let ") + user + " " + what.get() + " under " + authModel);
     }
 }

@@ -47,7 +47,7 @@ final class Backups {
     /// Checks a snapshot that a client has just saved.
     ///
     /// @param saved the database, followed by its SHA-256 checksum
-    void look(String member, ByteString saved) {
+    void inspect(String member, ByteString saved) {
         var database = saved.substring(0, saved.size() - CHECKSUM_BYTES).toByteArray();
         ReferenceLog.check(
                 ByteString.copyFrom(sha256(database)).equals(saved.substring(database.length)),
@@ -87,25 +87,25 @@ final class Backups {
             var calls = history.operations().stream()
                     .filter(call -> call.member().equals(one.member()))
                     .toList();
-            long asked = calls.stream()
+            long requestedAt = calls.stream()
                     .filter(call -> call.request() instanceof SnapshotRequest && call.ended() == one.at())
                     .mapToLong(Operation::called)
                     .min()
                     .orElseThrow();
-            long shown = calls.stream()
-                    .filter(call -> call.ended() <= asked)
-                    .mapToLong(Backups::shown)
+            long exposedRevision = calls.stream()
+                    .filter(call -> call.ended() <= requestedAt)
+                    .mapToLong(Backups::headerRevision)
                     .max()
                     .orElse(0);
             ReferenceLog.check(
-                    one.revision() >= shown,
+                    one.revision() >= exposedRevision,
                     () -> "the snapshot of " + one.member() + " ends with revision " + one.revision()
-                            + ", and the member had shown " + shown + " before");
+                            + ", and the member had shown " + exposedRevision + " before");
         }
     }
 
     /// Returns the revision in the response header, or 0 if there is none.
-    private static long shown(Operation call) {
+    private static long headerRevision(Operation call) {
         return call.outcome() instanceof Outcome.Answered(var response) ? revision(response) : 0;
     }
 

@@ -47,7 +47,7 @@ final class BitFlips {
         return outcomes;
     }
 
-    void cameTo(Outcome outcome) {
+    void count(Outcome outcome) {
         outcomes.merge(outcome, 1, Integer::sum);
     }
 
@@ -114,10 +114,10 @@ final class BitFlips {
     }
 
     private static boolean looksTorn(byte[] log, int from, int to) {
-        byte[] nothing = new byte[SECTOR_BYTES];
+        byte[] zeros = new byte[SECTOR_BYTES];
         for (int at = from; at < to; ) {
             int end = Math.min(to, (at / SECTOR_BYTES + 1) * SECTOR_BYTES);
-            if (Arrays.equals(log, at, end, nothing, 0, end - at)) {
+            if (Arrays.equals(log, at, end, zeros, 0, end - at)) {
                 return true;
             }
             at = end;
@@ -128,16 +128,16 @@ final class BitFlips {
     /// Checks how a member handles a flipped bit in its backend. It uses a copy of the disk, because a member
     /// cannot detect such damage and would violate its guarantees by serving the data.
     void tryDatabase(String name, FakeDisk disk, Random random, Opener opener) throws IOException {
-        var sound = disk.copy();
-        var rotten = disk.copy();
-        rotten.limitCapacity(Long.MAX_VALUE); // one fault at a time
-        if (!rotten.exists(DATABASE) || rotten.size(DATABASE) == 0) {
+        var intact = disk.copy();
+        var corrupted = disk.copy();
+        corrupted.limitCapacity(Long.MAX_VALUE); // one fault at a time
+        if (!corrupted.exists(DATABASE) || corrupted.size(DATABASE) == 0) {
             return;
         }
-        var before = ReplicaConsistency.of(name, sound, DATABASE);
-        rotten.flipBit(DATABASE, random.nextInt(Math.toIntExact(rotten.size(DATABASE))), random.nextInt(8));
+        var before = ReplicaConsistency.of(name, intact, DATABASE);
+        corrupted.flipBit(DATABASE, random.nextInt(Math.toIntExact(corrupted.size(DATABASE))), random.nextInt(8));
         try {
-            var engine = opener.open(rotten);
+            var engine = opener.open(corrupted);
             try {
                 var store = engine.machine().store();
                 var _ = store.range(RangeQuery.between(new byte[] {0}, new byte[] {0}));
@@ -145,13 +145,13 @@ final class BitFlips {
             } finally {
                 engine.close();
             }
-            var after = ReplicaConsistency.of(name, rotten, DATABASE);
+            var after = ReplicaConsistency.of(name, corrupted, DATABASE);
             boolean same = after.index() < before.index()
                     || ReplicaConsistency.difference(List.of(before, after)).isEmpty();
-            cameTo(same ? Outcome.HARMLESS : Outcome.FOUND_BY_COMPARING);
+            count(same ? Outcome.HARMLESS : Outcome.FOUND_BY_COMPARING);
         } catch (IOException refused) {
             ReferenceLog.check(names(refused, DATABASE), () -> name + " does not name its database: " + refused);
-            cameTo(Outcome.REFUSED);
+            count(Outcome.REFUSED);
         } catch (RuntimeException untyped) {
             throw new IllegalStateException(name + " meets a database with a bit turned over", untyped);
         }

@@ -20,7 +20,7 @@ final class BugInjector {
 
     // Disk
 
-    FakeDisk spoil(FakeDisk disk) {
+    FakeDisk injectInto(FakeDisk disk) {
         if (injectedBug == InjectedBug.VOTE_NOT_PERSISTED || injectedBug == InjectedBug.ENTRIES_NOT_PERSISTED) {
             var unsynced = new Unsynced(disk);
             disk.skipSyncs(path -> path.startsWith(Host.LOG)

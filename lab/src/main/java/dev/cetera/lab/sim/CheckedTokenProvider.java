@@ -20,7 +20,7 @@ final class CheckedTokenProvider implements TokenProvider {
     private final TokenProvider tokenProvider;
     private final long ttlNanos;
     private final LongSupplier nanos;
-    private final Map<String, Session> twin = new TreeMap<>();
+    private final Map<String, Session> model = new TreeMap<>();
 
     /// Tokens that were looked up and not found. None may be registered later: the member should have waited for
     /// its entry instead of rejecting the user.
@@ -39,7 +39,7 @@ final class CheckedTokenProvider implements TokenProvider {
         this.nanos = nanos;
     }
 
-    private Session used(String user) {
+    private Session refreshedSession(String user) {
         return new Session(user, nanos.getAsLong() + ttlNanos);
     }
 
@@ -56,7 +56,7 @@ final class CheckedTokenProvider implements TokenProvider {
     @Override
     public @Nullable Claim read(String token) {
         var claim = tokenProvider.read(token);
-        var session = twin.computeIfPresent(token, (_, before) -> used(before.user()));
+        var session = model.computeIfPresent(token, (_, before) -> refreshedSession(before.user()));
         var user = claim == null ? "nobody" : claim.user();
         var expected = session == null ? "nobody" : session.user();
         if (session == null) {
@@ -77,12 +77,12 @@ final class CheckedTokenProvider implements TokenProvider {
     public void sweep() {
         tokenProvider.sweep();
         long now = nanos.getAsLong();
-        var unused = twin.entrySet().stream()
+        var unused = model.entrySet().stream()
                 .filter(one -> now - one.getValue().deadlineNanos() > 0)
                 .map(Map.Entry::getKey)
                 .toList();
         for (var token : unused) {
-            twin.remove(token);
+            model.remove(token);
             ReferenceLog.check(
                     tokenProvider.read(token) == null, () -> member + " takes a token that nobody has used for long");
         }
@@ -100,7 +100,7 @@ final class CheckedTokenProvider implements TokenProvider {
     public void disabled() {
         tokenProvider.disabled();
         enabled = false;
-        twin.clear();
+        model.clear();
     }
 
     @Override
@@ -109,20 +109,20 @@ final class CheckedTokenProvider implements TokenProvider {
                 !missed.contains(token), () -> member + " has looked for the token " + token + " before it knew of it");
         tokenProvider.opened(token, user);
         if (enabled) {
-            twin.put(token, used(user));
+            model.put(token, refreshedSession(user));
         }
     }
 
     @Override
     public void ended(String user) {
         tokenProvider.ended(user);
-        twin.values().removeIf(session -> session.user().equals(user));
+        model.values().removeIf(session -> session.user().equals(user));
     }
 
     @Override
     public void restart(boolean nowEnabled) {
         tokenProvider.restart(nowEnabled);
         enabled = nowEnabled;
-        twin.clear();
+        model.clear();
     }
 }

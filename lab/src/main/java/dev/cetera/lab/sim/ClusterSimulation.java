@@ -40,34 +40,34 @@ import java.util.stream.Collectors;
 public final class ClusterSimulation {
     private static final int SHOWN_LINES = 150;
 
-    /// How long clients continue after the faults, in one of [#ONCE_CALM] runs. It is nearly as long as the fault
+    /// How long clients continue after the faults, in one of [#CALM_ONE_IN] runs. It is nearly as long as the fault
     /// phase, and far more requests complete in it.
     private static final long CALM = 20 * EventQueue.SECOND;
 
-    private static final int ONCE_CALM = 3;
+    private static final int CALM_ONE_IN = 3;
 
-    private static final int ONCE_IN_STEP = 4;
+    private static final int NO_DRIFT_ONE_IN = 4;
 
     /// One in this many runs has its last compactions in the final seconds of the fault phase.
-    private static final int ONCE_COMPACTED = 3;
+    private static final int LATE_COMPACTION_ONE_IN = 3;
 
     /// One in this many runs has v2 API clients.
-    private static final int ONCE_LEGACY = 4;
+    private static final int V2_CLIENTS_ONE_IN = 4;
 
     /// One in this many three-member clusters gets a fourth member, to check that half is not a majority.
-    private static final int WITH_ONE_MORE = 8;
+    private static final int EVEN_SIZE_ONE_IN = 8;
 
     /// One in this many clusters of three or more bootstraps without its last initial member.
-    private static final int WITHOUT_ONE = 8;
+    private static final int LATE_MEMBER_ONE_IN = 8;
 
     /// One in this many clusters that support Downgrade is downgraded during the faults.
-    private static final int ONCE_DOWNGRADED = 3;
+    private static final int DOWNGRADE_ONE_IN = 3;
 
     /// One cluster in so many changes its release repeatedly; never one that is downgraded by etcd's protocol.
-    private static final int ONCE_CHANGED = 3;
+    private static final int RELEASE_CHANGE_ONE_IN = 3;
 
     /// One in this many clusters that support learners gets one before the faults.
-    private static final int ONCE_WITH_LEARNER = 3;
+    private static final int LEARNER_ONE_IN = 3;
 
     private static final List<String> LEASE_GATES = List.of(
             "LeaseCheckpoint=false", "LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=true");
@@ -76,16 +76,16 @@ public final class ClusterSimulation {
     private final Version release;
     private final boolean downgrades;
     private final boolean changesRelease;
-    private final int founders;
+    private final int initialMembers;
     private final boolean lastIsLate;
     private final Random random;
 
     /// Whether all clocks run without drift, so that only the randomized timeout prevents simultaneous campaigns.
-    private final boolean inStep;
+    private final boolean noClockDrift;
 
     /// Whether members reject appends like etcd 3.4 and earlier, with their last index as the hint instead of the
     /// last index that may match the leader's log.
-    private final boolean refusesAsOld;
+    private final boolean legacyRejections;
 
     private final EventQueue eventQueue = new EventQueue();
     private final Trace trace;
@@ -108,21 +108,22 @@ public final class ClusterSimulation {
 
     private int crashes;
     private int configurations;
-    private boolean leaving;
+    private boolean shuttingDown;
 
     private ClusterSimulation(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
         this.seed = seed;
-        this.founders = members == 3 && Math.floorMod(seed, WITH_ONE_MORE) == WITH_ONE_MORE - 1 ? 4 : members;
-        this.lastIsLate = founders > 2 && Math.floorMod(seed, WITHOUT_ONE) == 1;
+        this.initialMembers =
+                members == 3 && Math.floorMod(seed, EVEN_SIZE_ONE_IN) == EVEN_SIZE_ONE_IN - 1 ? 4 : members;
+        this.lastIsLate = initialMembers > 2 && Math.floorMod(seed, LATE_MEMBER_ONE_IN) == 1;
         this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
-        this.downgrades = Feature.DOWNGRADE.in(release) && Math.floorMod(seed, ONCE_DOWNGRADED) == 0;
-        this.changesRelease = Math.floorMod(seed, ONCE_CHANGED) == 2;
+        this.downgrades = Feature.DOWNGRADE.in(release) && Math.floorMod(seed, DOWNGRADE_ONE_IN) == 0;
+        this.changesRelease = Math.floorMod(seed, RELEASE_CHANGE_ONE_IN) == 2;
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.simLimits = SimLimits.any(child());
         // Do not use the first random number, which is similar for all small seeds.
-        this.inStep = random.nextInt(ONCE_IN_STEP) == 0;
-        this.refusesAsOld = random.nextBoolean();
+        this.noClockDrift = random.nextInt(NO_DRIFT_ONE_IN) == 0;
+        this.legacyRejections = random.nextBoolean();
         this.bugInjector = new BugInjector(injectedBug);
         this.invariants = new Invariants(
                 referenceLog, eventQueue, trace, child(), Collections.unmodifiableList(hosts), new CriticalPoints());
@@ -139,10 +140,10 @@ public final class ClusterSimulation {
                 simLimits.watchLimits().progressIntervalNanos());
         this.finalChecks = new FinalChecks(referenceLog, eventQueue, workload, simEndpoints, hosts, simLimits, release);
         this.faultSchedule = new FaultSchedule(
-                new FaultTarget(), network, simEndpoints, referenceLog, founders, eventQueue, trace, child());
+                new FaultTarget(), network, simEndpoints, referenceLog, initialMembers, eventQueue, trace, child());
         workload.onSnapshot(finalChecks::snapshot);
         workload.onSilence(finalChecks::silent);
-        simEndpoints.escort(workload::asRoot);
+        simEndpoints.setRootWrapper(workload::asRoot);
     }
 
     private static Profile profile(Random random) {
@@ -172,15 +173,15 @@ public final class ClusterSimulation {
             return simulation.run();
         } catch (Exception | Error failed) {
             throw new SimulationFailure(
-                    seed, members, all -> run(seed, members, injectedBug, all), failed, simulation.remains());
+                    seed, members, all -> run(seed, members, injectedBug, all), failed, simulation.artifacts());
         } finally {
             simulation.hosts.forEach(Host::finishLongWork);
         }
     }
 
     private Report run() throws Exception {
-        for (int i = 0; i < founders; i++) {
-            found();
+        for (int i = 0; i < initialMembers; i++) {
+            addHost();
         }
         for (var host : hosts) {
             var names = hosts.stream().map(Host::toString).toList();
@@ -200,24 +201,24 @@ public final class ClusterSimulation {
         if (random.nextBoolean()) {
             eventQueue.runUntil(eventQueue.now() + 5 * EventQueue.SECOND);
         }
-        if (Feature.LEARNERS.in(release) && random.nextInt(ONCE_WITH_LEARNER) == 0) {
+        if (Feature.LEARNERS.in(release) && random.nextInt(LEARNER_ONE_IN) == 0) {
             // The strict reconfiguration check needs steady connections.
             eventQueue.runUntil(Math.max(eventQueue.now(), 6 * EventQueue.SECOND));
             faultSchedule.addLearner();
         }
         faultSchedule.begin();
-        faultSchedule.clearNames();
+        faultSchedule.disarmCorruptAlarms();
         if (Feature.LEARNERS.in(release) || changesRelease) {
             faultSchedule.promoteLearners();
         }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
-        if (random.nextInt(ONCE_COMPACTED) == 0) {
+        if (random.nextInt(LATE_COMPACTION_ONE_IN) == 0) {
             compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
         }
         V2Clients v2Clients = null;
-        if (random.nextInt(ONCE_LEGACY) == 0 && Feature.V2_API.in(release)) {
+        if (random.nextInt(V2_CLIENTS_ONE_IN) == 0 && Feature.V2_API.in(release)) {
             v2Clients = new V2Clients(eventQueue, trace, child(), hosts);
-            v2Clients.askUntil(end);
+            v2Clients.sendUntil(end);
         }
         if (downgrades) {
             eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
@@ -230,25 +231,25 @@ public final class ClusterSimulation {
             finalChecks.await(releaseChanges::unfinished);
         }
         // The quiescent scenarios take time too, so a run has either them or the calm phase.
-        int ending = random.nextInt(ONCE_CALM);
+        int ending = random.nextInt(CALM_ONE_IN);
         finalChecks.pass(ending == 0 ? CALM : 0);
         finalChecks.members().forEach(network::checkAddresses);
         if (v2Clients != null) {
             v2Clients.finish();
         }
         if (ending == 1) {
-            watchAuthProbes.watchNothing();
+            watchAuthProbes.openIdleWatches();
             new QuiescentScenarios(finalChecks, network, new Operators(simEndpoints, eventQueue, trace), eventQueue)
                     .run();
         }
-        finalChecks.judge();
+        finalChecks.checkAll();
         if (ending == 2) {
             new LockScenario(finalChecks, simEndpoints, referenceLog, eventQueue).run();
         }
-        finalChecks.findDamage();
+        finalChecks.checkCorruptionIsDetected();
         probes.end();
         watchAuthProbes.end();
-        leaving = true;
+        shuttingDown = true;
         for (var host : finalChecks.members()) {
             host.engine().close();
         }
@@ -258,7 +259,7 @@ public final class ClusterSimulation {
     /// Starts the last initial member only after another one serves. The others form a majority and must not wait
     /// for it.
     private void serveWithoutLast() throws Exception {
-        faultSchedule.putOff();
+        faultSchedule.suspend();
         var last = hosts.getLast();
         finalChecks.await(() -> hosts.stream().anyMatch(host -> host.services() != null)
                 ? null
@@ -274,7 +275,7 @@ public final class ClusterSimulation {
         eventQueue.at(moment + EventQueue.SECOND, () -> workload.compact(0));
         for (var host : hosts) {
             if (random.nextBoolean()) {
-                host.dawdle();
+                host.slowDownCompactions();
             }
         }
     }
@@ -309,12 +310,12 @@ public final class ClusterSimulation {
                 .add("outcomes", "refused", total.refused())
                 .add("outcomes", "unknown", total.unknown())
                 .add("outcomes", "broken calls", simEndpoints.broken());
-        faultSchedule.happened().forEach((kind, count) -> counts.add("faults", kind.name(), count));
+        faultSchedule.faultCounts().forEach((kind, count) -> counts.add("faults", kind.name(), count));
         bitFlips.outcomes().forEach((outcome, count) -> counts.add("rot", outcome.name(), count));
         counts.add("events", "crashes", crashes)
                 .add("events", "elections", invariants.elections())
                 .add("events", "snapshots", network.snapshots())
-                .add("events", "members changed", configurations - founders)
+                .add("events", "members changed", configurations - initialMembers)
                 .add("events", "downgrades", referenceLog.downgradeTarget() == null ? 0 : 1)
                 .add("events", "release changes", referenceLog.releaseChanges())
                 .add("events", "promotions", referenceLog.promotions())
@@ -331,7 +332,7 @@ public final class ClusterSimulation {
     }
 
     /// Collects the evidence of a failure.
-    private SimulationFailure.Artifacts remains() {
+    private SimulationFailure.Artifacts artifacts() {
         var disks = new TreeMap<String, FakeDisk>();
         hosts.forEach(host -> disks.put(host.name, host.disk()));
         return new SimulationFailure.Artifacts(trace.last(SHOWN_LINES), history(), disks, trace.hash());
@@ -343,9 +344,9 @@ public final class ClusterSimulation {
 
     // Hosts
 
-    private Host found() {
+    private Host addHost() {
         var name = "m" + (hosts.size() + 1);
-        int drift = inStep ? 0 : random.nextInt(10_000) - 5_000;
+        int drift = noClockDrift ? 0 : random.nextInt(10_000) - 5_000;
         var clock = new MemberClock(eventQueue, MemberClock.TRUE + drift);
         var host = new Host(
                 name,
@@ -353,7 +354,7 @@ public final class ClusterSimulation {
                 clock,
                 new ClusterEnvironment(),
                 invariants,
-                bugInjector::spoil,
+                bugInjector::injectInto,
                 simLimits,
                 bitFlips,
                 eventQueue,
@@ -405,18 +406,18 @@ public final class ClusterSimulation {
     /// Starts a host after a delay. One that is not an initial member is configured to join the current membership.
     private void startLater(Host host) {
         eventQueue.in((200 + random.nextInt(3_000)) * EventQueue.MILLISECOND, () -> {
-            if (leaving || host.isGone()) {
+            if (shuttingDown || host.isGone()) {
                 return;
             }
-            if (hosts.indexOf(host) >= founders) {
-                host.configure(config(host.name, asAnnounced(), Clustering.Beginning.JOIN));
+            if (hosts.indexOf(host) >= initialMembers) {
+                host.configure(config(host.name, currentInitialCluster(), Clustering.Beginning.JOIN));
             }
             host.start();
         });
     }
 
     /// Returns the membership in the log as an `initial-cluster` value, with all peer URLs.
-    private String asAnnounced() {
+    private String currentInitialCluster() {
         var all = new ArrayList<String>();
         for (var urls : referenceLog.peerUrls()) {
             var host = network.at(urls.getFirst());
@@ -437,12 +438,12 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public void turned(Host host) throws IOException {
+        public void stepped(Host host) throws IOException {
             try {
-                invariants.look(host);
-                probes.look(host);
-                watchAuthProbes.look(host);
-                finalChecks.look(host);
+                invariants.inspect(host);
+                probes.inspect(host);
+                watchAuthProbes.inspect(host);
+                finalChecks.inspect(host);
                 referenceLog.applied(host.engine().appliedIndex());
             } catch (MalformedException damaged) {
                 throw ReferenceLog.broken(host + " has a damaged log: " + damaged);
@@ -450,19 +451,19 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public boolean remembers(Host founder) {
+        public boolean isKnownToPeers(Host initialMember) {
             boolean known = false;
-            for (var other : hosts.subList(0, founders)) {
-                var asked = network.at(Host.peerUrl(other.name));
-                if (asked != null && network.connects(founder, asked)) {
-                    var member = asked.engine().membership().member(founder.memberId());
+            for (var other : hosts.subList(0, initialMembers)) {
+                var peer = network.at(Host.peerUrl(other.name));
+                if (peer != null && network.connects(initialMember, peer)) {
+                    var member = peer.engine().membership().member(initialMember.memberId());
                     if (member == null || member.clientUrls().isEmpty()) {
                         return false;
                     }
                     known = true;
                 }
             }
-            return known && hosts.indexOf(founder) < founders;
+            return known && hosts.indexOf(initialMember) < initialMembers;
         }
 
         @Override
@@ -503,8 +504,8 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public void stands(Host candidate) {
-            faultSchedule.stands(candidate);
+        public void campaigns(Host candidate) {
+            faultSchedule.campaigns(candidate);
         }
     }
 
@@ -527,8 +528,8 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public Host another() {
-            return found();
+        public Host newHost() {
+            return addHost();
         }
 
         @Override
@@ -550,10 +551,10 @@ public final class ClusterSimulation {
             } catch (MalformedException | IOException damaged) {
                 throw ReferenceLog.broken(from + " has a damaged log: " + damaged);
             }
-            return bugInjector.leaving(refusesAsOld && from.isUp() ? asOfOld(from, message) : message);
+            return bugInjector.leaving(legacyRejections && from.isUp() ? asLegacyRejection(from, message) : message);
         }
 
-        private static Message asOfOld(Host from, Message message) {
+        private static Message asLegacyRejection(Host from, Message message) {
             return message instanceof Message.AppendRejected no
                     ? new Message.AppendRejected(
                             no.to(),
@@ -614,7 +615,7 @@ public final class ClusterSimulation {
             leader.soon(leader.life(), 0, () -> {
                 trace.add(leader.name, "is passed on the name of a removed member");
                 var attributes = new Member.Attributes("late", List.of("http://late:1"));
-                V2Clients.passOn(leader, Members.publish(1 + random.nextLong(1L << 60), removed, attributes));
+                V2Clients.forwardTo(leader, Members.publish(1 + random.nextLong(1L << 60), removed, attributes));
             });
         }
 

@@ -70,7 +70,7 @@ final class FaultSchedule {
         List<Host> hosts();
 
         /// Creates a host that is not yet a member.
-        Host another();
+        Host newHost();
 
         /// Returns whether the cluster has a feature now, or may get it by a change of release.
         boolean mayHave(Feature feature);
@@ -80,35 +80,35 @@ final class FaultSchedule {
     }
 
     /// The increment of the reply delay in `OUTDATE_LEADER`: half an election timeout.
-    private static final long LATER = Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND / 2;
+    private static final long DELAY_STEP = Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND / 2;
 
     /// The interval between increments, long enough for one or two replies.
-    private static final long LATER_EVERY = 2 * Host.TICK_MILLIS * EventQueue.MILLISECOND;
+    private static final long DELAY_STEP_INTERVAL = 2 * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
     private final FaultTarget faultTarget;
     private final Network network;
     private final SimEndpoints simEndpoints;
     private final Operators operators;
     private final ReferenceLog referenceLog;
-    private final int founders;
+    private final int initialMembers;
     private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
     private final List<Kind> kinds = new ArrayList<>();
     private final long meanPause;
-    private final Map<Kind, Integer> happened = new EnumMap<>(Kind.class);
-    private boolean over;
-    private boolean changing;
+    private final Map<Kind, Integer> faultCounts = new EnumMap<>(Kind.class);
+    private boolean stopped;
+    private boolean membershipChanging;
 
     /// Whether the outcome of a configuration change is still undetermined.
-    private boolean unsure;
+    private boolean confChangeInDoubt;
 
     FaultSchedule(
             FaultTarget faultTarget,
             Network network,
             SimEndpoints simEndpoints,
             ReferenceLog referenceLog,
-            int founders,
+            int initialMembers,
             EventQueue eventQueue,
             Trace trace,
             Random random) {
@@ -117,7 +117,7 @@ final class FaultSchedule {
         this.simEndpoints = simEndpoints;
         this.operators = new Operators(simEndpoints, eventQueue, trace);
         this.referenceLog = referenceLog;
-        this.founders = founders;
+        this.initialMembers = initialMembers;
         this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
@@ -131,21 +131,21 @@ final class FaultSchedule {
     }
 
     /// Suppresses all faults until [#begin], including those triggered by an election.
-    void putOff() {
-        over = true;
+    void suspend() {
+        stopped = true;
     }
 
     void begin() {
-        over = false;
-        goOn();
+        stopped = false;
+        scheduleNext();
     }
 
-    private void goOn() {
-        if (!over) {
+    private void scheduleNext() {
+        if (!stopped) {
             eventQueue.in(random.nextLong(2 * meanPause), () -> {
-                if (!over) {
+                if (!stopped) {
                     next();
-                    goOn();
+                    scheduleNext();
                 }
             });
         }
@@ -153,7 +153,7 @@ final class FaultSchedule {
 
     /// Stops injecting faults and heals the active ones.
     void end() {
-        over = true;
+        stopped = true;
         network.heal();
         simEndpoints.heal();
         faultTarget.hosts().forEach(Host::heal);
@@ -162,69 +162,69 @@ final class FaultSchedule {
     /// May briefly disrupt a new leader from its first message on: no peer or only one receives its messages, or
     /// none receives new entries. It may then lose power too. This leaves log tails that few members have.
     void elected(Host leader) {
-        if (over || faultTarget.hosts().size() == 1 || !kinds.contains(Kind.STUMBLE) || random.nextInt(3) == 0) {
+        if (stopped || faultTarget.hosts().size() == 1 || !kinds.contains(Kind.STUMBLE) || random.nextInt(3) == 0) {
             return;
         }
-        happened.merge(Kind.STUMBLE, 1, Integer::sum);
-        var deaf = new ArrayList<>(faultTarget.hosts());
-        deaf.remove(leader);
+        faultCounts.merge(Kind.STUMBLE, 1, Integer::sum);
+        var cutOffPeers = new ArrayList<>(faultTarget.hosts());
+        cutOffPeers.remove(leader);
         switch (random.nextInt(4)) {
-            case 0 -> deaf.remove(random.nextInt(deaf.size()));
+            case 0 -> cutOffPeers.remove(random.nextInt(cutOffPeers.size()));
             case 1 -> {}
             default -> {
-                deaf.clear();
+                cutOffPeers.clear();
                 trace.add(leader.name, "stutters");
-                network.stutter(leader, span(500));
+                network.stutter(leader, randomDuration(500));
             }
         }
-        trace.add(leader.name, "stumbles, not heard by", deaf.toString());
-        deaf.forEach(host -> network.cut(leader, host));
+        trace.add(leader.name, "stumbles, not heard by", cutOffPeers.toString());
+        cutOffPeers.forEach(host -> network.cut(leader, host));
         int life = leader.life();
         if (random.nextBoolean()) {
-            eventQueue.in(span(400), () -> {
-                if (leader.isUp() && leader.life() == life && !over) {
+            eventQueue.in(randomDuration(400), () -> {
+                if (leader.isUp() && leader.life() == life && !stopped) {
                     leader.losePower();
                 }
             });
         }
-        eventQueue.in(span(2_000), () -> deaf.forEach(host -> network.mend(leader, host)));
+        eventQueue.in(randomDuration(2_000), () -> cutOffPeers.forEach(host -> network.reconnect(leader, host)));
     }
 
     /// May isolate a leader shortly after it first sends a configuration change. Either it receives no
     /// acknowledgements, and the next leader finds the change at the end of its log; or the followers know that the
     /// change is committed, but are too busy to apply it until long after their election timeout.
     void changesMembers(Host leader) {
-        if (over
+        if (stopped
                 || faultTarget.hosts().size() == 1
                 || !kinds.contains(Kind.INTERRUPTED_CHANGE)
                 || random.nextBoolean()) {
             return;
         }
-        happened.merge(Kind.INTERRUPTED_CHANGE, 1, Integer::sum);
+        faultCounts.merge(Kind.INTERRUPTED_CHANGE, 1, Integer::sum);
         var others = new ArrayList<>(faultTarget.hosts());
         others.remove(leader);
-        unsure = random.nextBoolean();
+        confChangeInDoubt = random.nextBoolean();
         trace.add(leader.name, "changes the members, and will be cut off from", others.toString());
-        if (unsure) {
+        if (confChangeInDoubt) {
             others.forEach(other -> network.cut(other, leader));
         } else {
-            others.forEach(other -> other.keepBusy(2 * EventQueue.SECOND + span(1_000)));
+            others.forEach(other -> other.keepBusy(2 * EventQueue.SECOND + randomDuration(1_000)));
         }
-        long fall = 5 * EventQueue.MILLISECOND + span(unsure ? 20 : 200);
-        unlessOver(fall, () -> isolate(leader));
+        long fall = 5 * EventQueue.MILLISECOND + randomDuration(confChangeInDoubt ? 20 : 200);
+        unlessStopped(fall, () -> isolate(leader));
         eventQueue.in(
                 fall + 3 * EventQueue.SECOND,
                 () -> others.forEach(other -> {
-                    network.mend(leader, other);
-                    network.mend(other, leader);
+                    network.reconnect(leader, other);
+                    network.reconnect(other, leader);
                 }));
     }
 
     /// Submits another configuration change to a candidate while one is undetermined, so that it is pending when
     /// the candidate becomes leader.
-    void stands(Host candidate) {
-        if (unsure && !over) {
-            unsure = false;
+    void campaigns(Host candidate) {
+        if (confChangeInDoubt && !stopped) {
+            confChangeInDoubt = false;
             var urls = List.of(Host.peerUrl(candidate.name));
             operators.reconfigure(candidate, id -> Members.update(id, candidate.memberId(), urls));
         }
@@ -232,27 +232,27 @@ final class FaultSchedule {
 
     /// Called just before a member installs a snapshot; may schedule a crash.
     void completing(Host host) {
-        if (!over && kinds.contains(Kind.CRASH_IN_INSTALLATION) && random.nextBoolean()) {
-            happened.merge(Kind.CRASH_IN_INSTALLATION, 1, Integer::sum);
+        if (!stopped && kinds.contains(Kind.CRASH_IN_INSTALLATION) && random.nextBoolean()) {
+            faultCounts.merge(Kind.CRASH_IN_INSTALLATION, 1, Integer::sum);
             host.failSoon(Fault.CRASH, 1 + random.nextInt(30));
         }
     }
 
     /// Returns how often each kind of fault was injected.
-    Map<Kind, Integer> happened() {
-        return Collections.unmodifiableMap(happened);
+    Map<Kind, Integer> faultCounts() {
+        return Collections.unmodifiableMap(faultCounts);
     }
 
     private void next() throws Exception {
         var kind = kinds.get(random.nextInt(kinds.size()));
         var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
-        if (up.isEmpty() || !befall(kind, up.get(random.nextInt(up.size())), up)) {
+        if (up.isEmpty() || !inject(kind, up.get(random.nextInt(up.size())), up)) {
             return;
         }
-        happened.merge(kind, 1, Integer::sum);
+        faultCounts.merge(kind, 1, Integer::sum);
     }
 
-    private boolean befall(Kind kind, Host host, List<Host> up) throws Exception {
+    private boolean inject(Kind kind, Host host, List<Host> up) throws Exception {
         switch (kind) {
             case POWER -> host.losePower();
             case KILL -> host.kill();
@@ -260,16 +260,16 @@ final class FaultSchedule {
             case DISK_ERROR -> host.failSoon(Fault.IO_ERROR, 1 + random.nextInt(60));
             case SHORT_WRITE -> host.failSoon(Fault.SHORT_WRITE, 1 + random.nextInt(60));
             case FAILED_SYNC -> host.failNextSync();
-            case FULL_DISK -> host.fill(span(8_000));
+            case FULL_DISK -> host.fill(randomDuration(8_000));
             case READ_ERROR -> host.becomeUnreadable();
             case ROT -> {
-                return rot(host, up);
+                return flipBit(host, up);
             }
-            case DATABASE_ROT -> host.tryRottenDatabase();
-            case PAUSE -> host.pause(span(4_000));
-            case STUCK_DISK -> host.stick(span(5_000));
-            case SLOW_DISK -> host.slowDown(span(10_000));
-            case NO_ROOM -> host.crowd(span(4_000));
+            case DATABASE_ROT -> host.tryCorruptBackend();
+            case PAUSE -> host.pause(randomDuration(4_000));
+            case STUCK_DISK -> host.stallDisk(randomDuration(5_000));
+            case SLOW_DISK -> host.slowDown(randomDuration(10_000));
+            case NO_ROOM -> host.exhaustResponseMemory(randomDuration(4_000));
             case ISOLATE -> isolate(host);
             case ISOLATE_LEADER ->
                 isolate(up.stream().filter(Host::leads).findFirst().orElse(host));
@@ -285,14 +285,14 @@ final class FaultSchedule {
                 network.heal();
                 simEndpoints.heal();
             }
-            case CLOCK_JUMP -> host.clock.jump(span(40_000) - 20 * EventQueue.SECOND);
+            case CLOCK_JUMP -> host.clock.jump(randomDuration(40_000) - 20 * EventQueue.SECOND);
             case TRANSFER -> {
                 return transfer(up);
             }
             case CUT_CLIENTS -> cutClients(host);
             case SLOW_CLIENTS -> {
                 trace.add(host.name, "is reached slowly by clients");
-                simEndpoints.to(host).slowDown(span(1_000));
+                simEndpoints.to(host).slowDown(randomDuration(1_000));
             }
             case DEFRAGMENT -> operators.defragment(host);
             case CRASH_IN_DEFRAGMENT -> {
@@ -312,8 +312,8 @@ final class FaultSchedule {
                 if (random.nextInt(3) != 0) {
                     return false; // keep it rare: the alarm blocks nearly everything else
                 }
-                referenceLog.accuse(host.memberId());
-                operators.accuse(host, host.memberId(), AlarmAction.ACTIVATE);
+                referenceLog.expectCorruptAlarm(host.memberId());
+                operators.corruptAlarm(host, host.memberId(), AlarmAction.ACTIVATE);
             }
             case STUMBLE, CRASH_IN_INSTALLATION, INTERRUPTED_CHANGE -> {
                 return false; // triggered at critical points instead
@@ -322,13 +322,13 @@ final class FaultSchedule {
         return true;
     }
 
-    private long span(int mostMillis) {
-        return (1 + random.nextInt(mostMillis)) * EventQueue.MILLISECOND;
+    private long randomDuration(int maxMillis) {
+        return (1 + random.nextInt(maxMillis)) * EventQueue.MILLISECOND;
     }
 
-    private void unlessOver(long delayNanos, Runnable what) {
+    private void unlessStopped(long delayNanos, Runnable what) {
         eventQueue.in(delayNanos, () -> {
-            if (!over) {
+            if (!stopped) {
                 what.run();
             }
         });
@@ -358,15 +358,16 @@ final class FaultSchedule {
         others.remove(leader);
         int times = 6 + random.nextInt(4);
         for (int i = 0; i < times; i++) {
-            long late = (i + 1) * LATER;
-            unlessOver(i * LATER_EVERY, () -> others.forEach(other -> network.slowDown(other, leader, late)));
+            long late = (i + 1) * DELAY_STEP;
+            unlessStopped(
+                    i * DELAY_STEP_INTERVAL, () -> others.forEach(other -> network.slowDown(other, leader, late)));
         }
-        long cut = times * LATER_EVERY;
-        unlessOver(cut, () -> others.forEach(other -> network.cut(leader, other)));
+        long cut = times * DELAY_STEP_INTERVAL;
+        unlessStopped(cut, () -> others.forEach(other -> network.cut(leader, other)));
         eventQueue.in(
-                cut + times * LATER + EventQueue.SECOND,
+                cut + times * DELAY_STEP + EventQueue.SECOND,
                 () -> others.forEach(other -> {
-                    network.mend(leader, other);
+                    network.reconnect(leader, other);
                     network.slowDown(other, leader, 0);
                 }));
         return true;
@@ -400,7 +401,7 @@ final class FaultSchedule {
         for (var to : faultTarget.hosts()) {
             if (to != from && random.nextBoolean()) {
                 trace.add(from.name, "reaches slowly", to.name);
-                network.slowDown(from, to, span(600));
+                network.slowDown(from, to, randomDuration(600));
             }
         }
     }
@@ -422,22 +423,22 @@ final class FaultSchedule {
     }
 
     /// Returns whether the cluster is healthy enough to reconfigure. etcd also rejects membership changes otherwise.
-    private boolean isWell(List<Host> up) {
-        return !changing
+    private boolean isHealthy(List<Host> up) {
+        return !membershipChanging
                 && up.stream().filter(Host::isPublished).count()
                         == referenceLog.members().size()
                 && faultTarget.hosts().stream().noneMatch(host -> !host.isUp() && !host.isGone());
     }
 
     private boolean add(Host through, List<Host> up) {
-        if (!isWell(up) || referenceLog.members().size() > founders + 1) {
+        if (!isHealthy(up) || referenceLog.members().size() > initialMembers + 1) {
             return false;
         }
-        changing();
-        var added = faultTarget.another();
+        beginMembershipChange();
+        var added = faultTarget.newHost();
         boolean asLearner = Feature.LEARNERS.in(referenceLog.clusterVersion()) && random.nextInt(3) != 0;
         operators.add(through, added, asLearner, () -> {
-            changing = false;
+            membershipChanging = false;
             addAgain(added);
         });
         return true;
@@ -446,9 +447,10 @@ final class FaultSchedule {
     /// Adds a learner before the faults begin, so that it is exposed to many of them.
     void addLearner() {
         var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
-        if (isWell(up)) {
-            changing();
-            operators.add(up.get(random.nextInt(up.size())), faultTarget.another(), true, () -> changing = false);
+        if (isHealthy(up)) {
+            beginMembershipChange();
+            operators.add(
+                    up.get(random.nextInt(up.size())), faultTarget.newHost(), true, () -> membershipChanging = false);
         }
     }
 
@@ -460,9 +462,9 @@ final class FaultSchedule {
                 .filter(host -> host.leads() && !host.isPaused())
                 .findFirst()
                 .orElse(null);
-        if (!over && leader != null && faultTarget.isToRun(added) && added.life() == 0) {
-            var twin = Member.of(1 + random.nextLong(1L << 40), List.of(Host.peerUrl(added.name)), "");
-            operators.reconfigure(leader, id -> Members.add(id, twin));
+        if (!stopped && leader != null && faultTarget.isToRun(added) && added.life() == 0) {
+            var duplicate = Member.of(1 + random.nextLong(1L << 40), List.of(Host.peerUrl(added.name)), "");
+            operators.reconfigure(leader, id -> Members.add(id, duplicate));
         }
     }
 
@@ -471,11 +473,11 @@ final class FaultSchedule {
     private boolean remove(Host through, List<Host> up) {
         var victim = up.get(random.nextInt(up.size()));
         boolean isLearner = referenceLog.learners().contains(victim.memberId());
-        if (!isWell(up) || (!isLearner && referenceLog.voters().size() <= 3)) {
+        if (!isHealthy(up) || (!isLearner && referenceLog.voters().size() <= 3)) {
             return false;
         }
-        changing();
-        operators.remove(through, victim, () -> changing = false);
+        beginMembershipChange();
+        operators.remove(through, victim, () -> membershipChanging = false);
         return true;
     }
 
@@ -485,25 +487,25 @@ final class FaultSchedule {
         // At 3.4 an update that races with the promotion marks the new voter as a learner again, as in etcd.
         boolean mayRace = faultTarget.mayHave(Feature.UPDATE_REPLACES_LEARNER_MARK)
                 && referenceLog.learners().contains(member.memberId());
-        if (!isWell(up) || mayRace) {
+        if (!isHealthy(up) || mayRace) {
             return false;
         }
-        changing();
+        beginMembershipChange();
         var one = Host.peerUrl(member.name);
         var other = Host.otherPeerUrl(member.name);
         var urls = List.of(List.of(one), List.of(other), List.of(one, other), List.of(other, one));
-        operators.move(through, member, urls.get(random.nextInt(urls.size())), () -> changing = false);
+        operators.move(through, member, urls.get(random.nextInt(urls.size())), () -> membershipChanging = false);
         return true;
     }
 
     /// Requests the promotion of each learner through any member: occasionally during the faults, and persistently
     /// afterwards.
     void promoteLearners() {
-        eventQueue.in(EventQueue.SECOND / 2 + span(500), () -> {
+        eventQueue.in(EventQueue.SECOND / 2 + randomDuration(500), () -> {
             var serving = faultTarget.hosts().stream()
                     .filter(host -> host.services() != null)
                     .toList();
-            if (!serving.isEmpty() && (over || random.nextInt(6) == 0)) {
+            if (!serving.isEmpty() && (stopped || random.nextInt(6) == 0)) {
                 var through = serving.get(random.nextInt(serving.size()));
                 referenceLog.learners().forEach(learner -> operators.promote(through, learner));
             }
@@ -511,23 +513,25 @@ final class FaultSchedule {
         });
     }
 
-    private void changing() {
-        changing = true;
-        eventQueue.in(10 * EventQueue.SECOND, () -> changing = false);
+    private void beginMembershipChange() {
+        membershipChanging = true;
+        eventQueue.in(10 * EventQueue.SECOND, () -> membershipChanging = false);
     }
 
     /// Disarms CORRUPT alarms periodically, because an alarm proposed during the faults may be committed long after
     /// them.
-    void clearNames() {
-        eventQueue.in(EventQueue.SECOND / 2 + span(500), () -> {
+    void disarmCorruptAlarms() {
+        eventQueue.in(EventQueue.SECOND / 2 + randomDuration(500), () -> {
             var serving = faultTarget.hosts().stream()
                     .filter(host -> host.services() != null)
                     .toList();
             if (!serving.isEmpty()) {
                 var through = serving.get(random.nextInt(serving.size()));
-                referenceLog.suspects().forEach(member -> operators.accuse(through, member, AlarmAction.DEACTIVATE));
+                referenceLog
+                        .corruptMembers()
+                        .forEach(member -> operators.corruptAlarm(through, member, AlarmAction.DEACTIVATE));
             }
-            clearNames();
+            disarmCorruptAlarms();
         });
     }
 
@@ -535,26 +539,26 @@ final class FaultSchedule {
 
     /// Injects a bit flip, but only with three or more healthy voters, so that a quorum survives the loss of the
     /// member.
-    private boolean rot(Host host, List<Host> up) throws IOException {
-        if (!isWell(up) || referenceLog.voters().size() < 3) {
+    private boolean flipBit(Host host, List<Host> up) throws IOException {
+        if (!isHealthy(up) || referenceLog.voters().size() < 3) {
             return false;
         }
-        changing();
-        host.rot();
+        beginMembershipChange();
+        host.flipBit();
         return true;
     }
 
     /// Removes a lost member and adds a new one in its place.
     void replace(Host lost) {
-        changing = true;
-        replace(lost, faultTarget.another());
+        membershipChanging = true;
+        replace(lost, faultTarget.newHost());
     }
 
     private void replace(Host lost, Host successor) {
         var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
         boolean removed = !referenceLog.members().contains(lost.memberId());
         if (removed && faultTarget.isToRun(successor)) {
-            changing = false;
+            membershipChanging = false;
             return;
         }
         if (!up.isEmpty()) {
@@ -573,6 +577,6 @@ final class FaultSchedule {
     private void cutClients(Host host) {
         trace.add(host.name, "is cut off from clients");
         simEndpoints.to(host).cut();
-        eventQueue.in(span(5_000), () -> simEndpoints.to(host).heal());
+        eventQueue.in(randomDuration(5_000), () -> simEndpoints.to(host).heal());
     }
 }

@@ -31,33 +31,33 @@ public final class FileSimulation {
     private static final BoltOptions OPTIONS =
             BoltOptions.DEFAULTS.withPageSize(PAGE).withShrinking(SimLimits.SHRINKING);
 
-    private static final int LIVES = 4;
+    private static final int RESTARTS = 4;
     private static final int COMMITS = 8;
     private static final int KEYS = 1_500;
 
     /// One in this many process lifetimes ends with a failed sync, unless it crashes first.
-    private static final int ONCE_UNSYNCED = 3;
+    private static final int FAILED_SYNC_ONE_IN = 3;
 
     /// The number of disk operations that reopening a file takes before the first commit.
-    private static final int OPENING = 3;
+    private static final int OPEN_OPERATIONS = 3;
 
     /// The key size, chosen so that a branch page has about a dozen children.
     private static final int KEY_BYTES = 40;
 
     /// The number of keys left at the end.
-    private static final int FEW = 20;
+    private static final int REMAINING_KEYS = 20;
 
     /// The number of shrink steps while a reader is open; more than enough to truncate everything allowed.
-    private static final int WHILE_READ = 60;
+    private static final int SHRINK_STEPS_WITH_READER = 60;
 
     /// The number of shrink steps after which an idle file has reached its minimum size.
-    private static final int REST = 300;
+    private static final int SHRINK_STEPS_IDLE = 300;
 
     /// The offset of the transaction ID in a meta page.
-    private static final int COMMIT_AT = 64;
+    private static final int TXID_OFFSET = 64;
 
     /// One in this many seeds has a file with more rows than defragmentation copies in one commit.
-    private static final int ONCE_LARGE = 20;
+    private static final int LARGE_FILE_ONE_IN = 20;
 
     private static final int MANY_ROWS = 10_001;
 
@@ -68,7 +68,7 @@ public final class FileSimulation {
     private SortedMap<Integer, Integer> committed = new TreeMap<>();
 
     /// The contents as of the last attempted commit.
-    private SortedMap<Integer, Integer> begun = committed;
+    private SortedMap<Integer, Integer> attempted = committed;
 
     private FileSimulation(long seed) {
         random = new Random(seed);
@@ -89,22 +89,23 @@ public final class FileSimulation {
 
     private void run() throws IOException {
         boolean unsynced = false;
-        for (int life = 0; life < LIVES; life++) {
-            live(unsynced ? OPENING + random.nextInt(8) : random.nextInt(random.nextBoolean() ? 300 : 30));
+        for (int life = 0; life < RESTARTS; life++) {
+            runUntilCrash(
+                    unsynced ? OPEN_OPERATIONS + random.nextInt(8) : random.nextInt(random.nextBoolean() ? 300 : 30));
             unsynced = !disk.failedSyncs().isEmpty();
             disk = unsynced || random.nextInt(3) == 0 ? disk.kill() : disk.crash();
         }
         try (var bolt = open()) {
-            changeWithoutRoom(bolt);
+            changeOnFullDisk(bolt);
             deleteMost(bolt);
             shrinkWhileRead(bolt);
-            for (int i = 0; i < REST; i++) {
+            for (int i = 0; i < SHRINK_STEPS_IDLE; i++) {
                 var _ = bolt.shrink();
             }
-            checkPlace(bolt);
+            checkSpaceUsage(bolt);
         }
         open().close(); // fails if the file is still locked
-        if (random.nextInt(ONCE_LARGE) == 0) {
+        if (random.nextInt(LARGE_FILE_ONE_IN) == 0) {
             defragmentLarge();
         }
     }
@@ -114,9 +115,9 @@ public final class FileSimulation {
     /// freed pages are reused.
     ///
     /// @param operations the number of disk operations before the crash
-    private void live(int operations) throws IOException {
+    private void runUntilCrash(int operations) throws IOException {
         disk.failAt(disk.operations() + 1 + operations, Fault.CRASH);
-        if (random.nextInt(ONCE_UNSYNCED) == 0) {
+        if (random.nextInt(FAILED_SYNC_ONE_IN) == 0) {
             int[] good = {random.nextInt(random.nextBoolean() ? 3 : 2 * COMMITS)};
             disk.failNextSync(_ -> good[0]-- == 0);
         }
@@ -138,10 +139,10 @@ public final class FileSimulation {
         var bolt = Bolt.open(disk, FILE, OPTIONS);
         var found = contents(bolt);
         ReferenceLog.check(
-                found.equals(committed) || found.equals(begun),
+                found.equals(committed) || found.equals(attempted),
                 () -> "a backend file does not hold what was committed to it");
         committed = found;
-        begun = found;
+        attempted = found;
         return bolt;
     }
 
@@ -169,7 +170,7 @@ public final class FileSimulation {
 
     /// Commits on a full disk. Only pages that are already free are available, and an open reader pins newly freed
     /// ones. A commit that runs out of pages must change nothing and leak none.
-    private void changeWithoutRoom(Bolt bolt) throws IOException {
+    private void changeOnFullDisk(Bolt bolt) throws IOException {
         disk.limitCapacity(0);
         try (var _ = bolt.read()) {
             for (int i = 0; i < COMMITS; i++) {
@@ -190,7 +191,7 @@ public final class FileSimulation {
             for (int key : committed.keySet()) {
                 bucket.delete(key(key));
             }
-            for (int key = 0; key < FEW; key++) {
+            for (int key = 0; key < REMAINING_KEYS; key++) {
                 put(bucket, few, key, 1);
             }
             commit(bolt, tx, few);
@@ -201,7 +202,7 @@ public final class FileSimulation {
     /// process, and a reader that copies the file reads its free pages too.
     private void shrinkWhileRead(Bolt bolt) throws IOException {
         try (var image = bolt.read()) {
-            for (int i = 0; i < WHILE_READ; i++) {
+            for (int i = 0; i < SHRINK_STEPS_WITH_READER; i++) {
                 var _ = bolt.shrink();
             }
             long bytes = disk.size(FILE);
@@ -212,7 +213,7 @@ public final class FileSimulation {
     }
 
     private void commit(Bolt bolt, WriteTx tx, SortedMap<Integer, Integer> changed) throws IOException {
-        begun = changed;
+        attempted = changed;
         tx.commit();
         committed = changed;
         ReferenceLog.check(contents(bolt).equals(changed), () -> "a commit to a backend file has another outcome");
@@ -266,7 +267,7 @@ public final class FileSimulation {
 
     /// Checks that every page is in use or free, that the file is not much larger than its contents, and that the
     /// meta pages hold the last two commits.
-    private void checkPlace(Bolt bolt) throws IOException {
+    private void checkSpaceUsage(Bolt bolt) throws IOException {
         try (var tx = bolt.write()) {
             var findings = tx.check();
             ReferenceLog.check(findings.isEmpty(), () -> "a backend file is not sound: " + findings.getFirst());
@@ -280,7 +281,7 @@ public final class FileSimulation {
                 bytes <= 2 * bolt.size() + (64 << 10),
                 () -> "a backend file of " + taken + " pages takes " + bytes + " bytes on the disk");
         var pages = ByteBuffer.wrap(disk.bytes(FILE)).order(ByteOrder.LITTLE_ENDIAN);
-        long apart = Math.abs(pages.getLong(COMMIT_AT) - pages.getLong(PAGE + COMMIT_AT));
+        long apart = Math.abs(pages.getLong(TXID_OFFSET) - pages.getLong(PAGE + TXID_OFFSET));
         ReferenceLog.check(apart == 1, () -> "the meta pages of a backend file are " + apart + " commits apart");
     }
 }

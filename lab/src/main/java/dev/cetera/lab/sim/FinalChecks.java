@@ -47,7 +47,7 @@ final class FinalChecks {
     private static final double CLOCK_RATE = 0.01;
 
     /// The number of snapshot files that may remain: the newest, and the one that the WAL continues from.
-    private static final int MOST_SNAPSHOTS = 2;
+    private static final int MAX_SNAPSHOTS = 2;
 
     /// How long a lease may outlive its deadline, unless many expire at once.
     private static final long OVERDUE = 5 * EventQueue.SECOND;
@@ -84,7 +84,7 @@ final class FinalChecks {
 
     private int undecided;
     private long watchEvents;
-    private int legs;
+    private int watchStreams;
     private int calmCalls;
 
     FinalChecks(
@@ -115,7 +115,7 @@ final class FinalChecks {
 
     void count(Report.Counts counts) {
         counts.add("watches", "events", watchEvents)
-                .add("watches", "streams", legs)
+                .add("watches", "streams", watchStreams)
                 .add("checks", "histories", 1)
                 .add("checks", "undecided", undecided)
                 .add("checks", "calm calls", calmCalls)
@@ -131,8 +131,8 @@ final class FinalChecks {
     }
 
     /// Checks a member after one of its steps.
-    void look(Host host) {
-        quotaTracker.look(host);
+    void inspect(Host host) {
+        quotaTracker.inspect(host);
     }
 
     /// Runs until the cluster has recovered, the clients have stopped, and their calls and leases have ended.
@@ -154,7 +154,7 @@ final class FinalChecks {
         await(this::livingLeases); // leases granted by late calls
         await(this::unsettled);
         for (var host : members()) {
-            await(() -> hoarded(host));
+            await(() -> retainedGarbage(host));
         }
         awaitWatches();
         atRest = true;
@@ -186,8 +186,8 @@ final class FinalChecks {
 
     @Nullable
     String unsettled() {
-        if (!referenceLog.suspects().isEmpty()) {
-            return referenceLog.suspects() + " are said to be damaged";
+        if (!referenceLog.corruptMembers().isEmpty()) {
+            return referenceLog.corruptMembers() + " are said to be damaged";
         }
         if (!referenceLog.learners().isEmpty()) {
             return "the learners " + referenceLog.learners() + " are not promoted";
@@ -230,7 +230,7 @@ final class FinalChecks {
         return Objects.requireNonNullElse(requested, release.withoutPatch());
     }
 
-    private @Nullable String unequal() {
+    private @Nullable String laggingMember() {
         for (var host : members()) {
             var engine = host.engine();
             if (engine.appliedIndex() != referenceLog.lastIndex()
@@ -244,12 +244,12 @@ final class FinalChecks {
 
     /// Describes superseded entries or files that a member retains, or returns null. A restart would clean them up
     /// and hide the leak.
-    private @Nullable String hoarded(Host host) throws IOException {
+    private @Nullable String retainedGarbage(Host host) throws IOException {
         var log = host.log();
         // If a snapshot failed on a full disk, only further entries trigger the next one.
-        long most = host.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
+        long max = host.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
         long behind = log.lastIndex() - log.baseIndex();
-        if (behind > most) {
+        if (behind > max) {
             return host + " has " + behind + " entries behind its newest snapshot";
         }
         long bytes = log.bytesBehindBase();
@@ -258,7 +258,7 @@ final class FinalChecks {
         }
         // A leader retains entries for a follower that has just installed a snapshot.
         long inMemory = host.engine().status().lastIndex() - host.engine().firstIndex() + 1;
-        if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > most) {
+        if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
             return host + " has " + inMemory + " entries in memory, and a snapshot that stands for most of them";
         }
         if (host.engine().status().leader() == host.engine().memberId()
@@ -274,7 +274,7 @@ final class FinalChecks {
         boolean hasOldDatabase = files.stream()
                 .filter(name -> name.endsWith(".snap.db"))
                 .anyMatch(name -> Long.parseLong(name, 0, 16, 16) < log.baseIndex());
-        return snapshots > MOST_SNAPSHOTS || hasOldDatabase ? host + " keeps the files " + files : null;
+        return snapshots > MAX_SNAPSHOTS || hasOldDatabase ? host + " keeps the files " + files : null;
     }
 
     // Liveness
@@ -286,8 +286,8 @@ final class FinalChecks {
         var agreed = new HashSet<Host>();
         var read = new HashSet<Host>();
         for (var host : wanted) {
-            ask(host, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
-            askToRead(host, read);
+            callUntilOk(host, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
+            readUntilOk(host, read);
         }
         await(() -> {
             var still = members();
@@ -301,7 +301,7 @@ final class FinalChecks {
     /// Waits until a proposal through this member is committed.
     void agree(Host through) throws Exception {
         var agreed = new HashSet<Host>();
-        ask(through, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
+        callUntilOk(through, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
         await(() -> agreed.isEmpty() ? "nothing can be agreed on through " + through : null);
     }
 
@@ -309,19 +309,19 @@ final class FinalChecks {
     void readEverywhere() throws Exception {
         var wanted = members();
         var read = new LinkedHashSet<Host>();
-        wanted.forEach(host -> askToRead(host, read));
+        wanted.forEach(host -> readUntilOk(host, read));
         await(() -> read.containsAll(wanted) ? null : "nobody writes, and only " + read + " can be read from");
     }
 
-    private void askToRead(Host host, Set<Host> succeeded) {
+    private void readUntilOk(Host host, Set<Host> succeeded) {
         var range = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("probe"))
                 .build();
-        ask(host, KVGrpc.getRangeMethod(), range, succeeded);
+        callUntilOk(host, KVGrpc.getRangeMethod(), range, succeeded);
     }
 
     /// Retries a request until it succeeds.
-    private <Q, A> void ask(Host host, MethodDescriptor<Q, A> method, Q request, Set<Host> succeeded) {
+    private <Q, A> void callUntilOk(Host host, MethodDescriptor<Q, A> method, Q request, Set<Host> succeeded) {
         var call = simEndpoints.asRoot(host).newCall(method, CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
@@ -330,7 +330,7 @@ final class FinalChecks {
                         if (status.isOk()) {
                             succeeded.add(host);
                         } else {
-                            eventQueue.in(STEP, () -> ask(host, method, request, succeeded));
+                            eventQueue.in(STEP, () -> callUntilOk(host, method, request, succeeded));
                         }
                     }
                 },
@@ -343,9 +343,9 @@ final class FinalChecks {
     // History and state
 
     /// Checks the final state and the history against all guarantees.
-    void judge() throws Exception {
+    void checkAll() throws Exception {
         awaitWatches();
-        await(this::unequal);
+        await(this::laggingMember);
         var digests = new ArrayList<ReplicaConsistency.Digest>();
         for (var host : members()) {
             referenceLog.checkAll(host, referenceLog.lastIndex());
@@ -359,18 +359,18 @@ final class FinalChecks {
         var difference = ReplicaConsistency.difference(digests);
         ReferenceLog.check(difference.isEmpty(), () -> "members differ: " + difference);
         for (var host : members()) {
-            await(() -> kept(host));
+            await(() -> leakedResources(host));
         }
         awaitWatches(); // a client may only now notice a broken stream and reconnect
         var history = workload.history(true, hosts.size());
         for (var watch : history.watches()) {
-            legs += watch.legs().size();
+            watchStreams += watch.legs().size();
             for (var watchStream : watch.legs()) {
                 watchEvents += events(watchStream);
                 checkSizes(watchStream);
             }
         }
-        referenceLog.checkAnswers(history);
+        referenceLog.checkResponses(history);
         backups.check(history);
         ListResponseChecker.check(history, referenceLog);
         quotaTracker.check(history, calmSince + UNTIL_CALM, referenceLog.ranOutOfSpace());
@@ -384,7 +384,7 @@ final class FinalChecks {
 
     /// Checks that the leader detects differing hashes, if the periodic corruption check is enabled. Must run last,
     /// because members keep reporting wrong hashes afterwards.
-    void findDamage() throws Exception {
+    void checkCorruptionIsDetected() throws Exception {
         var suspects = members();
         // There is no hash if the store is compacted up to its current revision.
         boolean isComparable = referenceLog.model().compacted()
@@ -394,13 +394,14 @@ final class FinalChecks {
         if (simLimits.checkNanos() == 0 || suspects.size() < 2 || !isComparable) {
             return;
         }
-        int before = referenceLog.accusations();
-        referenceLog.accuse(0); // the compaction check raises the alarm for ID 0 if no hash has a majority
+        int before = referenceLog.corruptAlarmCount();
+        referenceLog.expectCorruptAlarm(0); // the compaction check raises the alarm for ID 0 if no hash has a majority
         for (var host : suspects) {
-            referenceLog.accuse(host.memberId());
-            host.seemDamaged();
+            referenceLog.expectCorruptAlarm(host.memberId());
+            host.reportWrongHashes();
         }
-        await(() -> referenceLog.accusations() > before ? null : "no leader notices that others have different keys");
+        await(() ->
+                referenceLog.corruptAlarmCount() > before ? null : "no leader notices that others have different keys");
     }
 
     /// Checks the member list, through which clients and new members find the cluster. Attributes published before
@@ -431,12 +432,12 @@ final class FinalChecks {
     /// Returns the allowed expiry delay, given that a new leader limits the rate of lease expiries.
     private long overdue() {
         var limits = simLimits.sizes().state().leases();
-        int most = referenceLog.mostLeases();
-        return most < limits.spreadFrom() ? OVERDUE : OVERDUE + most * EventQueue.SECOND / limits.endingPerSecond();
+        int max = referenceLog.mostLeases();
+        return max < limits.spreadFrom() ? OVERDUE : OVERDUE + max * EventQueue.SECOND / limits.endingPerSecond();
     }
 
     /// Describes unfinished work or unreleased resources of an idle member, or returns null.
-    private @Nullable String kept(Host host) throws IOException {
+    private @Nullable String leakedResources(Host host) throws IOException {
         var conf = host.engine().confState();
         if (!Set.copyOf(conf.voters()).equals(referenceLog.members())) {
             return host + " takes for voters " + conf + ", not " + referenceLog.members();
@@ -455,9 +456,9 @@ final class FinalChecks {
             }
         }
         var _ = machine.store().tidy(1); // as after one of the member's own commits
-        int remembered = machine.store().remembered();
-        if (remembered > 0) {
-            return host + " keeps " + remembered + " changes in memory that its file has";
+        int buffered = machine.store().remembered();
+        if (buffered > 0) {
+            return host + " keeps " + buffered + " changes in memory that its file has";
         }
         int attached = machine.leases().attached();
         if (attached > 0) {
@@ -473,9 +474,10 @@ final class FinalChecks {
             return host + " is to tell " + watching.asking() + " clients how far it is, and only " + streams + " watch";
         }
         long events = watching.bytesOnTheWay();
-        long answers = simEndpoints.to(host).unsent();
-        if (events != 0 || answers != 0) {
-            return host + " still counts " + events + " bytes of events on their way, and " + answers + " of answers";
+        long responseBytes = simEndpoints.to(host).unsent();
+        if (events != 0 || responseBytes != 0) {
+            return host + " still counts " + events + " bytes of events on their way, and " + responseBytes
+                    + " of answers";
         }
         var inFlightCounts = host.engine().outstanding();
         if (!inFlightCounts.equals(InFlightCounts.NOTHING)) {
@@ -528,6 +530,6 @@ final class FinalChecks {
 
     /// Checks a snapshot that a client has saved.
     void snapshot(String member, ByteString saved) {
-        backups.look(member, saved);
+        backups.inspect(member, saved);
     }
 }

@@ -61,7 +61,7 @@ final class Host implements SimChannel.Target {
     private static final long PURGE = 3 * EventQueue.SECOND;
 
     /// The time by which a killed member is running again.
-    private static final long WORKS_AGAIN = 5 * EventQueue.SECOND;
+    private static final long RESTART_WITHIN = 5 * EventQueue.SECOND;
 
     private static final List<String> UNREADABLE = List.of(".wal", ".snap", "db");
     private static final Stage[] STAGES = Stage.values();
@@ -74,11 +74,11 @@ final class Host implements SimChannel.Target {
         PeerClient peers(Host host);
 
         /// Called after the member starts and after each step of one of its engine stages.
-        void turned(Host host) throws IOException;
+        void stepped(Host host) throws IOException;
 
         /// Returns whether the host is an initial member, and all peers that it can reach (at least one) know
         /// that it has published its client URLs.
-        boolean remembers(Host host);
+        boolean isKnownToPeers(Host host);
 
         /// Called when the member starts serving clients.
         void serves(Host host);
@@ -107,14 +107,14 @@ final class Host implements SimChannel.Target {
     private @Nullable Engine engine;
     private @Nullable LogView log;
     private final LogView.Listener logListener;
-    private final UnaryOperator<FakeDisk> spoiling;
+    private final UnaryOperator<FakeDisk> diskDecorator;
     private final SimLimits simLimits;
     private final BitFlips bitFlips;
     private @Nullable SimServices simServices;
     private TokenProvider tokenProvider = TokenProvider.none();
 
     /// The stages that are already scheduled.
-    private final Set<Stage> due = EnumSet.noneOf(Stage.class);
+    private final Set<Stage> scheduledStages = EnumSet.noneOf(Stage.class);
 
     /// The incarnation number, incremented at each start and stop. Events scheduled for an earlier incarnation are
     /// dropped.
@@ -130,7 +130,7 @@ final class Host implements SimChannel.Target {
     private long busyUntil;
 
     /// Whether the member pauses for a long time between compaction batches.
-    private boolean dawdles;
+    private boolean slowCompactions;
 
     private long faultAt = Long.MAX_VALUE;
 
@@ -139,7 +139,7 @@ final class Host implements SimChannel.Target {
 
     private long losesPowerAt;
     private int crashInDefragmentation;
-    private @Nullable String asked;
+    private @Nullable String currentMethod;
     private @Nullable SimThread simThread;
     private int waits;
     private long capacity = Long.MAX_VALUE;
@@ -148,7 +148,7 @@ final class Host implements SimChannel.Target {
     private @Nullable String unreadable;
 
     /// The file with a flipped bit, if any.
-    private @Nullable Path rotten;
+    private @Nullable Path corruptFile;
 
     private long memberId;
 
@@ -162,7 +162,7 @@ final class Host implements SimChannel.Target {
     private boolean failing;
 
     /// Whether the member reports a wrong hash to its peers.
-    private boolean seemsDamaged;
+    private boolean reportsWrongHash;
 
     Host(
             String name,
@@ -170,7 +170,7 @@ final class Host implements SimChannel.Target {
             MemberClock clock,
             Environment environment,
             LogView.Listener logListener,
-            UnaryOperator<FakeDisk> spoiling,
+            UnaryOperator<FakeDisk> diskDecorator,
             SimLimits simLimits,
             BitFlips bitFlips,
             EventQueue eventQueue,
@@ -178,7 +178,7 @@ final class Host implements SimChannel.Target {
             Random random) {
         this.name = name;
         this.config = config;
-        this.spoiling = spoiling;
+        this.diskDecorator = diskDecorator;
         this.simLimits = simLimits;
         this.bitFlips = bitFlips;
         this.clock = clock;
@@ -187,7 +187,7 @@ final class Host implements SimChannel.Target {
         this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
-        this.disk = spoiling.apply(new FakeDisk(random.nextLong()));
+        this.disk = diskDecorator.apply(new FakeDisk(random.nextLong()));
         if (simLimits.smallPages()) {
             SimLimits.putSmallPages(disk);
         }
@@ -273,13 +273,13 @@ final class Host implements SimChannel.Target {
     }
 
     /// Returns whether the member accepts a token.
-    boolean takes(String token) {
+    boolean acceptsToken(String token) {
         return tokenProvider.read(token) != null;
     }
 
     /// Returns the hash that the member reports to its peers in place of the real one.
-    int told(int hash) {
-        return seemsDamaged ? ~hash : hash;
+    int reportedHash(int hash) {
+        return reportsWrongHash ? ~hash : hash;
     }
 
     LogView log() {
@@ -296,9 +296,9 @@ final class Host implements SimChannel.Target {
     }
 
     /// Runs the invariant checks on this member now.
-    void look() {
+    void inspect() {
         try {
-            environment.turned(this);
+            environment.stepped(this);
         } catch (IOException damaged) {
             throw environment.broken(name + " has files that can't be read: " + damaged);
         }
@@ -331,25 +331,26 @@ final class Host implements SimChannel.Target {
         busyUntil = 0;
         led = false;
         wasFull = capacity != Long.MAX_VALUE;
-        due.clear();
-        int born = life;
+        scheduledStages.clear();
+        int incarnation = life;
         trace.add(name, "starts");
         // Stops also increment the number, so this holds at every second start.
-        if (life % 4 == 3 && environment.remembers(this)) {
+        if (life % 4 == 3 && environment.isKnownToPeers(this)) {
             tryEmptyDisk();
         }
-        tokenProvider = noTokensYet();
-        var around = around(environment.link(this), environment.peers(this), tokenProvider)
-                .withReading(task -> soon(born, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
+        tokenProvider = newTokenProvider();
+        var nodeEnvironment = nodeEnvironment(environment.link(this), environment.peers(this), tokenProvider)
+                .withReading(task -> soon(incarnation, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
                 .withContinueSoon(() -> soon(
-                        born,
-                        (dawdles ? 300 + random.nextInt(2_000) : 5 + random.nextInt(20)) * EventQueue.MILLISECOND,
+                        incarnation,
+                        (slowCompactions ? 300 + random.nextInt(2_000) : 5 + random.nextInt(20))
+                                * EventQueue.MILLISECOND,
                         () -> engine().compactMore()))
                 .withPublished(() -> {
                     published = true;
                     environment.serves(this);
                 })
-                .withRemoved(() -> soon(born, 0, this::leave));
+                .withRemoved(() -> soon(incarnation, 0, this::leave));
         failing = false;
         var bad = unreadable;
         if (bad != null) {
@@ -360,23 +361,23 @@ final class Host implements SimChannel.Target {
         var files = snapshotFiles();
         Engine opened;
         try {
-            opened = Engine.open(new StepDisk(disk), config(), feed, around);
+            opened = Engine.open(new StepDisk(disk), config(), feed, nodeEnvironment);
         } catch (SimulatedCrash | IOException refused) {
-            if (rotten != null && !isInjected(refused)) {
-                condemn(refused, rotten);
+            if (corruptFile != null && !isInjected(refused)) {
+                handleCorruptStart(refused, corruptFile);
             } else {
                 stopped(refused);
             }
             return false;
         }
-        if (rotten != null) {
-            bitFlips.cameTo(BitFlips.Outcome.HARMLESS);
-            rotten = null;
+        if (corruptFile != null) {
+            bitFlips.count(BitFlips.Outcome.HARMLESS);
+            corruptFile = null;
         }
         checkReceived(files, opened.machine().backend().committedIndex());
         engine = opened;
         memberId = opened.memberId();
-        simServices = SimServices.of(opened, feed, simLimits, clock, new Executors(born));
+        simServices = SimServices.of(opened, feed, simLimits, clock, new Executors(incarnation));
         log = new LogView(disk, LOG, logListener);
         every(TICK, Engine::tick);
         every(COMMIT, Engine::commit);
@@ -392,7 +393,7 @@ final class Host implements SimChannel.Target {
             proposeDisputedEntry(opened);
         }
         wake();
-        environment.turned(this);
+        environment.stepped(this);
         return true;
     }
 
@@ -409,10 +410,10 @@ final class Host implements SimChannel.Target {
     /// Checks that the member refuses to bootstrap again after losing its disk. The attempt uses a scratch disk and
     /// has no lasting effect.
     private void tryEmptyDisk() throws IOException {
-        var around = NodeEnvironment.of(clock, RaftTransport.NONE, environment.peers(this), 0, this::failed);
+        var nodeEnvironment = NodeEnvironment.of(clock, RaftTransport.NONE, environment.peers(this), 0, this::failed);
         Engine begun;
         try {
-            begun = Engine.open(new FakeDisk(0), config(), _ -> {}, around);
+            begun = Engine.open(new FakeDisk(0), config(), _ -> {}, nodeEnvironment);
         } catch (IOException _) {
             return; // expected
         }
@@ -443,26 +444,26 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    private TokenProvider noTokensYet() {
+    private TokenProvider newTokenProvider() {
         var simple = new SimpleTokenProvider(TOKEN_TTL, clock::nanos, new Random(31L * life + name.hashCode()));
         return new CheckedTokenProvider(name, simple, TOKEN_TTL, clock::nanos);
     }
 
-    private NodeEnvironment around(RaftTransport transport, PeerClient peerClient, TokenProvider noTokens) {
+    private NodeEnvironment nodeEnvironment(RaftTransport transport, PeerClient peerClient, TokenProvider tokens) {
         return NodeEnvironment.of(clock, transport, peerClient, random.nextLong(), this::failed)
                 .withWalOptions(new WalOptions(WAL_SEGMENT_BYTES))
                 .withLogLimits(simLimits.logLimits())
                 .withSizes(simLimits.sizes())
                 .withHashing(PlainPasswordHasher.INSTANCE)
-                .withTokens(noTokens);
+                .withTokens(tokens);
     }
 
-    private void condemn(Throwable refused, Path file) {
+    private void handleCorruptStart(Throwable refused, Path file) {
         trace.add(name, "does not start:", String.valueOf(refused.getMessage()));
         if (!BitFlips.names(refused, file)) {
             throw environment.broken(name + " does not name " + file + ", which is damaged: " + refused);
         }
-        bitFlips.cameTo(BitFlips.Outcome.REFUSED);
+        bitFlips.count(BitFlips.Outcome.REFUSED);
         gone = true;
         environment.lost(this);
     }
@@ -470,14 +471,14 @@ final class Host implements SimChannel.Target {
     /// Stops the member and discards unsynced data.
     void losePower() {
         trace.add(name, "loses power");
-        disk = spoiling.apply(disk.crash());
+        disk = diskDecorator.apply(disk.crash());
         disk.limitCapacity(capacity);
         end();
     }
 
     void kill() {
         trace.add(name, "is killed");
-        disk = spoiling.apply(disk.kill());
+        disk = diskDecorator.apply(disk.kill());
         end();
     }
 
@@ -525,14 +526,14 @@ final class Host implements SimChannel.Target {
     }
 
     private void failed(Throwable why) {
-        SimThread.here();
+        SimThread.yieldPoint();
         switch (why) {
             case SimulatedCrash crash -> throw crash;
             case IOException broken -> {
                 failing = true;
-                int born = life;
+                int incarnation = life;
                 eventQueue.in(0, () -> {
-                    if (born == life && engine != null) {
+                    if (incarnation == life && engine != null) {
                         stopped(broken);
                     }
                 });
@@ -549,8 +550,8 @@ final class Host implements SimChannel.Target {
     private void stopped(Throwable why) {
         trace.add(name, "stops:", String.valueOf(why.getMessage()));
         boolean joins = config().clustering().beginning() == Clustering.Beginning.JOIN;
-        boolean mayBe = isInjected(why) || (why instanceof StartException && joins) || disk.operations() >= faultAt;
-        if (!mayBe) {
+        boolean expected = isInjected(why) || (why instanceof StartException && joins) || disk.operations() >= faultAt;
+        if (!expected) {
             var broken = environment.broken(name + " stops, and its disk is well: " + why);
             broken.initCause(why);
             throw broken;
@@ -562,7 +563,7 @@ final class Host implements SimChannel.Target {
         } else {
             kill();
             if (later) {
-                losesPowerAt = eventQueue.now() + WORKS_AGAIN;
+                losesPowerAt = eventQueue.now() + RESTART_WITHIN;
                 eventQueue.at(losesPowerAt, this::losePowerAsPlanned);
             }
         }
@@ -609,7 +610,7 @@ final class Host implements SimChannel.Target {
     }
 
     /// Stalls WAL and backend writes for a while.
-    void stick(long nanos) {
+    void stallDisk(long nanos) {
         trace.add(name, "has a stuck disk");
         stuckUntil = eventQueue.now() + nanos;
     }
@@ -626,8 +627,8 @@ final class Host implements SimChannel.Target {
     }
 
     /// Slows compactions until the faults end.
-    void dawdle() {
-        dawdles = true;
+    void slowDownCompactions() {
+        slowCompactions = true;
     }
 
     void failSoon(Fault fault, int operations) {
@@ -652,11 +653,11 @@ final class Host implements SimChannel.Target {
         capacity = disk.usedBytes() + (random.nextInt(3) << 12);
         disk.limitCapacity(capacity);
         wasFull = true;
-        eventQueue.in(nanos, this::free);
+        eventQueue.in(nanos, this::liftCapacityLimit);
     }
 
     /// Exhausts the memory budget for large responses for a while.
-    void crowd(long nanos) {
+    void exhaustResponseMemory(long nanos) {
         trace.add(name, "has no room for long answers");
         var budget = engine().machine().room();
         long all = 0;
@@ -667,7 +668,7 @@ final class Host implements SimChannel.Target {
         eventQueue.in(nanos, () -> budget.giveBack(taken));
     }
 
-    private void free() {
+    private void liftCapacityLimit() {
         capacity = Long.MAX_VALUE;
         disk.limitCapacity(capacity);
     }
@@ -680,28 +681,31 @@ final class Host implements SimChannel.Target {
     }
 
     /// Cuts the power and flips a bit in the WAL or a snapshot.
-    void rot() throws IOException {
+    void flipBit() throws IOException {
         losePower();
-        rotten = BitFlips.inLogOrSnapshot(disk, random);
-        if (rotten != null) {
-            trace.add(name, "has a bit turned over in", rotten.toString());
+        corruptFile = BitFlips.inLogOrSnapshot(disk, random);
+        if (corruptFile != null) {
+            trace.add(name, "has a bit turned over in", corruptFile.toString());
         }
     }
 
     /// Tests a flipped backend bit on a copy of the disk.
-    void tryRottenDatabase() throws IOException {
+    void tryCorruptBackend() throws IOException {
         bitFlips.tryDatabase(
                 name,
                 disk,
                 random,
                 copy -> Engine.open(
-                        copy, config(), _ -> {}, around(RaftTransport.NONE, PeerClient.NONE, noTokensYet())));
+                        copy,
+                        config(),
+                        _ -> {},
+                        nodeEnvironment(RaftTransport.NONE, PeerClient.NONE, newTokenProvider())));
     }
 
     /// Makes the member report wrong hashes from now on.
-    void seemDamaged() {
+    void reportWrongHashes() {
         trace.add(name, "seems to have other keys");
-        seemsDamaged = true;
+        reportsWrongHash = true;
     }
 
     /// Cuts the power at the given disk operation of the next defragmentation, if it gets that far.
@@ -714,7 +718,7 @@ final class Host implements SimChannel.Target {
         losesPowerLater = false;
         crashInDefragmentation = 0;
         unreadable = null;
-        free();
+        liftCapacityLimit();
         if (engine != null && faultAt != Long.MAX_VALUE) {
             kill(); // restart with a disk that has no pending fault
         }
@@ -722,25 +726,25 @@ final class Host implements SimChannel.Target {
         stuckUntil = Math.min(stuckUntil, eventQueue.now());
         slowUntil = Math.min(slowUntil, eventQueue.now());
         busyUntil = Math.min(busyUntil, eventQueue.now());
-        dawdles = false;
+        slowCompactions = false;
     }
 
     // Loops
 
     @Override
-    public void asked(@Nullable String method) {
-        asked = method;
+    public void setCurrentMethod(@Nullable String method) {
+        currentMethod = method;
     }
 
     /// Schedules an action for the given incarnation. It is dropped if that incarnation has ended, and deferred
     /// while the member is paused.
     @Override
-    public void soon(int born, long delayNanos, EventQueue.Action what) {
+    public void soon(int incarnation, long delayNanos, EventQueue.Action what) {
         eventQueue.in(
                 delayNanos,
-                () -> happen(born, () -> {
+                () -> happen(incarnation, () -> {
                     what.happen();
-                    if (born == life) {
+                    if (incarnation == life) {
                         wake();
                     }
                 }));
@@ -749,20 +753,20 @@ final class Host implements SimChannel.Target {
     /// Like [#soon], but runs the action immediately.
     ///
     /// @return false if the incarnation had ended or ends during the action, which then may not have run
-    boolean now(int born, EventQueue.Action what) throws Exception {
-        happen(born, () -> {
+    boolean now(int incarnation, EventQueue.Action what) throws Exception {
+        happen(incarnation, () -> {
             what.happen();
             wake();
         });
-        return born == life && engine != null;
+        return incarnation == life && engine != null;
     }
 
-    private void happen(int born, EventQueue.Action what) throws Exception {
-        if (born != life || engine == null) {
+    private void happen(int incarnation, EventQueue.Action what) throws Exception {
+        if (incarnation != life || engine == null) {
             return;
         }
         if (isPaused()) {
-            eventQueue.at(pausedUntil, () -> happen(born, what));
+            eventQueue.at(pausedUntil, () -> happen(incarnation, what));
             return;
         }
         try {
@@ -787,11 +791,11 @@ final class Host implements SimChannel.Target {
         next(life, eventQueue.now() + first, period, periodicTask);
     }
 
-    private void next(int born, long moment, long period, PeriodicTask periodicTask) {
+    private void next(int incarnation, long moment, long period, PeriodicTask periodicTask) {
         eventQueue.at(
                 moment,
-                () -> happen(born, () -> {
-                    next(born, moment + period, period, periodicTask);
+                () -> happen(incarnation, () -> {
+                    next(incarnation, moment + period, period, periodicTask);
                     periodicTask.call(engine());
                     wake();
                 }));
@@ -805,14 +809,14 @@ final class Host implements SimChannel.Target {
     }
 
     private void wake(Stage stage) {
-        if (due.add(stage)) {
-            int born = life;
-            long standsStill = Math.max(0, standsUntil(stage) - eventQueue.now());
-            eventQueue.in(standsStill + delay(stage), () -> happen(born, () -> turn(stage)));
+        if (scheduledStages.add(stage)) {
+            int incarnation = life;
+            long stall = Math.max(0, stalledUntil(stage) - eventQueue.now());
+            eventQueue.in(stall + delay(stage), () -> happen(incarnation, () -> turn(stage)));
         }
     }
 
-    private long standsUntil(Stage stage) {
+    private long stalledUntil(Stage stage) {
         return switch (stage) {
             case WAL, BOLT -> stuckUntil;
             case APPLY -> busyUntil;
@@ -832,15 +836,15 @@ final class Host implements SimChannel.Target {
     }
 
     private void turn(Stage stage) throws Exception {
-        due.remove(stage);
-        if (eventQueue.now() < standsUntil(stage)) {
+        scheduledStages.remove(stage);
+        if (eventQueue.now() < stalledUntil(stage)) {
             wake();
         } else if (work(stage)) {
             if (stage == Stage.WATCH) {
                 wake(stage);
             } else {
                 led |= leads();
-                environment.turned(this);
+                environment.stepped(this);
                 wake();
             }
         }
@@ -858,7 +862,7 @@ final class Host implements SimChannel.Target {
 
     /// A member's executors for long-running work.
     private final class Executors implements SimServices.Executors {
-        private final int born;
+        private final int incarnation;
 
         /// Runs a defragmentation on its own thread, so that other work contends for its locks.
         private void defragment(Runnable task) {
@@ -876,14 +880,17 @@ final class Host implements SimChannel.Target {
         }
 
         private void stepLater(SimThread begun) {
-            soon(born, (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND, () -> {
-                if (step(begun)) {
-                    stepLater(begun);
-                } else {
-                    waits += begun.waits();
-                    simThread = null;
-                }
-            });
+            soon(
+                    incarnation,
+                    (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND,
+                    () -> {
+                        if (step(begun)) {
+                            stepLater(begun);
+                        } else {
+                            waits += begun.waits();
+                            simThread = null;
+                        }
+                    });
         }
 
         private static boolean step(SimThread begun) throws Exception {
@@ -896,16 +903,16 @@ final class Host implements SimChannel.Target {
             }
         }
 
-        Executors(int born) {
-            this.born = born;
+        Executors(int incarnation) {
+            this.incarnation = incarnation;
         }
 
         @Override
         public void run(Runnable task) {
-            SimThread.here();
-            boolean defragments = "Defragment".equals(asked);
+            SimThread.yieldPoint();
+            boolean defragments = "Defragment".equals(currentMethod);
             soon(
-                    born,
+                    incarnation,
                     (50 + random.nextInt(random.nextInt(10) == 0 ? 200_000 : 2_000)) * EventQueue.MICROSECOND,
                     () -> {
                         if (defragments) {
@@ -928,7 +935,7 @@ final class Host implements SimChannel.Target {
 
         @Override
         public void watchesWait() {
-            if (born == life) {
+            if (incarnation == life) {
                 wake(Stage.WATCH);
             }
         }

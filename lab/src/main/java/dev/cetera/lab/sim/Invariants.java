@@ -30,7 +30,7 @@ final class Invariants implements LogView.Listener {
         void changesMembers(Host leader);
 
         /// Called when a member requests votes.
-        void stands(Host candidate);
+        void campaigns(Host candidate);
     }
 
     private record LogPosition(long index, long term) {}
@@ -78,12 +78,12 @@ final class Invariants implements LogView.Listener {
     private final Map<Long, Long> leaders = new HashMap<>();
     private final Map<Vote, Long> votes = new HashMap<>();
     private final Map<Long, Long> lastVoted = new HashMap<>();
-    private final Map<Long, Acknowledgement> promises = new HashMap<>();
-    private final Map<LogPosition, Content> everywhere = new HashMap<>();
+    private final Map<Long, Acknowledgement> acknowledgements = new HashMap<>();
+    private final Map<LogPosition, Content> entriesByPosition = new HashMap<>();
     private final Map<Host, CheckedPrefix> seen = new HashMap<>();
 
     /// For each member, the time of the last message from each peer.
-    private final Map<Long, Map<Long, Long>> heard = new HashMap<>();
+    private final Map<Long, Map<Long, Long>> lastHeard = new HashMap<>();
 
     private long newestTerm;
 
@@ -120,7 +120,7 @@ final class Invariants implements LogView.Listener {
 
     /// Returns the simulation time at which an entry first appeared in a WAL.
     long firstSeen(Entry entry) {
-        return Objects.requireNonNull(everywhere.get(new LogPosition(entry.index(), entry.term())))
+        return Objects.requireNonNull(entriesByPosition.get(new LogPosition(entry.index(), entry.term())))
                 .firstSeen();
     }
 
@@ -172,10 +172,10 @@ final class Invariants implements LogView.Listener {
     /// same reason. Its WAL may lag its memory, so committed entries come from the reference log.
     private void checkCandidate(Host host, Message.VoteRequest request) {
         var status = host.engine().status();
-        boolean stands = request.campaign() == Message.Campaign.PRE_VOTE
+        boolean isCampaigning = request.campaign() == Message.Campaign.PRE_VOTE
                 ? status.role() == Role.PRE_CANDIDATE && status.term() == request.term() - 1
                 : status.role() == Role.CANDIDATE && status.term() == request.term();
-        if (!stands) {
+        if (!isCampaigning) {
             return; // stale: the request waited for the disk, and the sender has since changed role or term
         }
         // A learner that does not know of its promotion campaigns when it refuses its vote to a shorter log.
@@ -187,7 +187,7 @@ final class Invariants implements LogView.Listener {
         for (long index = host.engine().appliedIndex() + 1; index <= known; index++) {
             checkApplied(host, referenceLog.entry(index), "stands for election in term " + request.term());
         }
-        criticalPoints.stands(host);
+        criticalPoints.campaigns(host);
     }
 
     private static void checkApplied(Host host, @Nullable Entry waiting, String what) {
@@ -198,7 +198,7 @@ final class Invariants implements LogView.Listener {
 
     /// Records that a member received a message.
     void arrived(Message message) {
-        heard.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
+        lastHeard.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
     }
 
     /// Checks that an acknowledged entry is in the WAL, unless a snapshot covers it or a later leader overwrote it
@@ -207,7 +207,7 @@ final class Invariants implements LogView.Listener {
         var log = host.log();
         var entry = log.entry(reply.index());
         if (entry != null) {
-            promises.put(reply.from(), new Acknowledgement(reply.term(), entry));
+            acknowledgements.put(reply.from(), new Acknowledgement(reply.term(), entry));
         } else {
             ReferenceLog.check(
                     reply.index() <= log.baseIndex() || log.hardState().term() > reply.term(),
@@ -240,7 +240,7 @@ final class Invariants implements LogView.Listener {
     @Override
     public void appended(Entry entry, long previousTerm) {
         var content = new Content(entry, previousTerm, eventQueue.now());
-        var before = everywhere.putIfAbsent(new LogPosition(entry.index(), entry.term()), content);
+        var before = entriesByPosition.putIfAbsent(new LogPosition(entry.index(), entry.term()), content);
         if (before == null) {
             return;
         }
@@ -249,7 +249,7 @@ final class Invariants implements LogView.Listener {
                 () -> "two logs differ at index " + entry.index() + " and term " + entry.term() + ": " + entry + ", "
                         + before.entry());
         if (before.previousTerm() < 0) {
-            everywhere.put(
+            entriesByPosition.put(
                     new LogPosition(entry.index(), entry.term()), new Content(entry, previousTerm, before.firstSeen()));
         } else {
             ReferenceLog.check(
@@ -261,10 +261,10 @@ final class Invariants implements LogView.Listener {
 
     @Override
     public void promised(HardState before, HardState now) {
-        boolean mayBe = now.term() > before.term()
+        boolean valid = now.term() > before.term()
                 || (now.term() == before.term() && (before.vote() == 0 || before.vote() == now.vote()));
         ReferenceLog.check(
-                mayBe && now.commit() >= before.commit(),
+                valid && now.commit() >= before.commit(),
                 () -> "a member that remembered " + before + " now remembers " + now);
     }
 
@@ -281,7 +281,7 @@ final class Invariants implements LogView.Listener {
     }
 
     /// Checks that a restarted member still has the votes and entries that it reported before.
-    private void checkPromises(Host host) {
+    private void checkDurability(Host host) {
         long member = host.engine().memberId();
         var log = host.log();
         long term = log.hardState().term();
@@ -294,7 +294,7 @@ final class Invariants implements LogView.Listener {
                     () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term + " and remembers "
                             + log.hardState());
         }
-        var acknowledgement = promises.get(member);
+        var acknowledgement = acknowledgements.get(member);
         // Only a leader of a later term may have overwritten the entry.
         if (acknowledgement != null && acknowledgement.term() == term) {
             var entry = acknowledgement.entry();
@@ -308,24 +308,24 @@ final class Invariants implements LogView.Listener {
     // Members
 
     /// Checks a member after one of its steps.
-    void look(Host host) throws IOException, MalformedException {
+    void inspect(Host host) throws IOException, MalformedException {
         var log = host.log();
         log.follow();
         var now = seen.get(host);
         if (now == null || now.life != host.life()) {
             now = new CheckedPrefix(host.life());
             seen.put(host, now);
-            checkPromises(host);
+            checkDurability(host);
             checkVoters(host);
         }
-        lookAtCommitted(host, now);
+        checkCommitted(host, now);
         ReferenceLog.check(!host.engine().sawDifference(), () -> host + " finds a difference between healthy members");
         ReferenceLog.check(
                 Collections.disjoint(host.engine().confState().voters(), referenceLog.learners()),
                 () -> host + " counts the vote of a learner: " + host.engine().confState());
-        lookAtLeader(host, now);
-        lookAtQuorum(host, now);
-        lookAtDisk(host, now);
+        checkLeader(host, now);
+        checkLeaderHearsQuorum(host, now);
+        checkLeaderWrites(host, now);
         long applied = host.engine().appliedIndex();
         if (applied != now.applied) {
             long before = now.applied;
@@ -342,7 +342,7 @@ final class Invariants implements LogView.Listener {
         }
     }
 
-    private void lookAtCommitted(Host host, CheckedPrefix now) throws IOException, MalformedException {
+    private void checkCommitted(Host host, CheckedPrefix now) throws IOException, MalformedException {
         var log = host.log();
         long known = Math.max(log.hardState().commit(), host.engine().appliedIndex());
         for (long index = Math.max(now.checked, log.baseIndex()) + 1; index <= known; index++) {
@@ -374,18 +374,18 @@ final class Invariants implements LogView.Listener {
             }
         }
         ReferenceLog.check(
-                referenceLog.configurations().stream().anyMatch(voters -> mayBeMost(voters, lacking)),
+                referenceLog.configurations().stream().anyMatch(voters -> mayHaveQuorum(voters, lacking)),
                 () -> host + " knows as committed " + entry + ", and " + lacking.size() + " of "
                         + referenceLog.members().size() + " members don't have it");
     }
 
-    private static boolean mayBeMost(Set<Long> voters, Set<Long> lacking) {
+    private static boolean mayHaveQuorum(Set<Long> voters, Set<Long> lacking) {
         long having = voters.stream().filter(voter -> !lacking.contains(voter)).count();
         return having > voters.size() / 2;
     }
 
     /// Checks that a leader steps down if it does not hear from a quorum.
-    private void lookAtQuorum(Host host, CheckedPrefix now) {
+    private void checkLeaderHearsQuorum(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         var voters = host.engine().confState().voters();
         if (status.role() != Role.LEADER || status.term() != now.term || !voters.equals(now.voters)) {
@@ -398,7 +398,7 @@ final class Invariants implements LogView.Listener {
         if (from <= Math.max(now.leadsSince, host.awakeSince())) {
             return;
         }
-        var others = heard.getOrDefault(status.id(), Map.of());
+        var others = lastHeard.getOrDefault(status.id(), Map.of());
         long present = voters.stream()
                 .filter(voter -> voter == status.id() || others.getOrDefault(voter, 0L) >= from)
                 .count();
@@ -409,7 +409,7 @@ final class Invariants implements LogView.Listener {
     }
 
     /// Checks that a leader with peers steps down if it cannot write to its WAL.
-    private void lookAtDisk(Host host, CheckedPrefix now) {
+    private void checkLeaderWrites(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         long onDisk = host.log().lastIndex();
         boolean waits = status.role() == Role.LEADER && status.lastIndex() > onDisk && now.voters.size() > 1;
@@ -426,7 +426,7 @@ final class Invariants implements LogView.Listener {
 
     /// Checks Election Safety and Leader Completeness: each term has one leader, which has all entries committed in
     /// earlier terms.
-    private void lookAtLeader(Host host, CheckedPrefix now) {
+    private void checkLeader(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         if (status.role() != Role.LEADER || status.term() == now.leads) {
             return;

@@ -22,12 +22,12 @@ final class ListResponseChecker {
         for (var operation : history.operations()) {
             ReferenceLog.check(
                     !(operation.outcome() instanceof Outcome.Answered(var response))
-                            || wasSo(operation.request(), response, referenceLog),
+                            || matchesPastState(operation.request(), response, referenceLog),
                     () -> operation + " was never so");
         }
     }
 
-    private static boolean wasSo(Message request, Message response, ReferenceLog referenceLog) {
+    private static boolean matchesPastState(Message request, Message response, ReferenceLog referenceLog) {
         return switch (response) {
             case MemberListResponse list -> {
                 var ids = list.getMembersList().stream().map(Member::getID).collect(Collectors.toSet());

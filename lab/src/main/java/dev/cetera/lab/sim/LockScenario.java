@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class LockScenario {
     private static final ByteString LOCK = ByteString.copyFromUtf8("lock");
     private static final long STEP = 10 * EventQueue.MILLISECOND;
-    private static final long PATIENCE = 500 * EventQueue.MILLISECOND;
+    private static final long ENQUEUE_TIMEOUT = 500 * EventQueue.MILLISECOND;
 
     /// The time within which a waiter sees a change and receives the resulting response.
-    private static final long UNTIL_TOLD = 300 * EventQueue.MILLISECOND;
+    private static final long NOTIFY_WITHIN = 300 * EventQueue.MILLISECOND;
 
     private final FinalChecks finalChecks;
     private final SimEndpoints simEndpoints;
@@ -40,35 +40,35 @@ final class LockScenario {
     void run() throws Exception {
         var members = finalChecks.members();
         var first = new Contender(simEndpoints.to(members.getFirst()));
-        if (!comesTo(() -> first.key != null)) {
+        if (!awaitCondition(() -> first.key != null)) {
             return;
         }
         var second = new Contender(simEndpoints.to(members.getLast()));
-        if (!comesTo(() -> line().size() == 2)) {
+        if (!awaitCondition(() -> contenderKeys().size() == 2)) {
             return;
         }
         var third = new Contender(simEndpoints.to(members.getFirst()));
-        if (!comesTo(() -> line().size() == 3)) {
+        if (!awaitCondition(() -> contenderKeys().size() == 3)) {
             return;
         }
-        eventQueue.runUntil(eventQueue.now() + UNTIL_TOLD);
+        eventQueue.runUntil(eventQueue.now() + NOTIFY_WITHIN);
         second.giveUp();
-        eventQueue.runUntil(eventQueue.now() + UNTIL_TOLD);
+        eventQueue.runUntil(eventQueue.now() + NOTIFY_WITHIN);
         ReferenceLog.check(
-                third.key == null || !line().contains(first.key),
+                third.key == null || !contenderKeys().contains(first.key),
                 () -> "two have the same lock at " + members.getFirst());
     }
 
-    private boolean comesTo(BooleanSupplier so) throws Exception {
-        long end = eventQueue.now() + PATIENCE;
-        while (!so.getAsBoolean() && eventQueue.now() < end) {
+    private boolean awaitCondition(BooleanSupplier condition) throws Exception {
+        long end = eventQueue.now() + ENQUEUE_TIMEOUT;
+        while (!condition.getAsBoolean() && eventQueue.now() < end) {
             eventQueue.runUntil(eventQueue.now() + STEP);
         }
-        return so.getAsBoolean();
+        return condition.getAsBoolean();
     }
 
     /// Returns the keys of all contenders. Each key includes its own lease ID, so a deleted key never reappears.
-    private Set<ByteString> line() {
+    private Set<ByteString> contenderKeys() {
         var model = referenceLog.model();
         var keys = model.at(model.revision()).keySet();
         return keys.stream().filter(key -> key.startsWith(LOCK)).collect(Collectors.toSet());
@@ -80,8 +80,8 @@ final class LockScenario {
         /// The lock's key, once this contender has acquired it.
         private @Nullable ByteString key;
 
-        Contender(Channel way) {
-            call = way.newCall(LockGrpc.getLockMethod(), CallOptions.DEFAULT);
+        Contender(Channel channel) {
+            call = channel.newCall(LockGrpc.getLockMethod(), CallOptions.DEFAULT);
             call.start(this, new Metadata());
             call.request(2);
             call.sendMessage(LockRequest.newBuilder().setName(LOCK).build());

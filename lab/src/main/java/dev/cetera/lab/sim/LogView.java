@@ -53,7 +53,7 @@ final class LogView {
     private long newSnapshot;
 
     private long seen = -1;
-    private boolean began;
+    private boolean initialized;
     private @Nullable String segment;
     private int offset;
 
@@ -124,15 +124,15 @@ final class LogView {
             next = after(next);
         }
         if (first) {
-            began = true;
-            leaveOutOlderThanSnapshot();
-            entries.values().forEach(this::tell);
+            initialized = true;
+            dropEntriesOlderThanSnapshot();
+            entries.values().forEach(this::notifyAppended);
         }
     }
 
     /// Drops entries with a term below the snapshot's. They are left over from before the snapshot and do not
     /// follow it.
-    private void leaveOutOlderThanSnapshot() {
+    private void dropEntriesOlderThanSnapshot() {
         for (var entry : entries.values()) {
             if (entry.term() < baseTerm) {
                 entries.tailMap(entry.index(), true).clear();
@@ -222,12 +222,12 @@ final class LogView {
             throw ReferenceLog.broken("a log goes on with " + entry + " behind " + lastIndex());
         }
         entries.put(entry.index(), entry);
-        if (began) {
-            tell(entry);
+        if (initialized) {
+            notifyAppended(entry);
         }
     }
 
-    private void tell(Entry entry) {
+    private void notifyAppended(Entry entry) {
         var previous = entries.get(entry.index() - 1);
         long previousTerm =
                 previous != null ? previous.term() : entry.index() - 1 == baseIndex ? baseTerm : UNKNOWN_TERM;
@@ -258,6 +258,6 @@ final class LogView {
         }
         baseIndex = mark.index();
         baseTerm = mark.term();
-        newSnapshot = began ? baseIndex : 0;
+        newSnapshot = initialized ? baseIndex : 0;
     }
 }

@@ -42,9 +42,9 @@ final class Model {
     }
 
     /// Returns the sorted key-values at a revision. A future revision yields the current ones.
-    Map<ByteString, KeyValue> at(long asked) {
+    Map<ByteString, KeyValue> at(long revision) {
         var keys = new TreeMap<ByteString, KeyValue>(ByteString.unsignedLexicographicalComparator());
-        state.keysAt(Math.min(asked, state.revision())).forEach(kv -> keys.put(kv.getKey(), kv));
+        state.keysAt(Math.min(revision, state.revision())).forEach(kv -> keys.put(kv.getKey(), kv));
         return Collections.unmodifiableMap(keys);
     }
 

@@ -38,11 +38,11 @@ final class Network {
         void completing(Host to);
     }
 
-    private static final int PIECE_BYTES = 3_000;
+    private static final int CHUNK_BYTES = 3_000;
 
     /// How long a host's old URLs keep working after a move. By then, reachable members have persisted the new
     /// URLs, and they contact the others.
-    private static final long MOVING = 10 * EventQueue.SECOND;
+    private static final long MOVE_GRACE_PERIOD = 10 * EventQueue.SECOND;
 
     /// The route from one host to another.
     private static final class Route {
@@ -69,18 +69,18 @@ final class Network {
     private final Tap tap;
     private final Map<String, Host> byUrl = new TreeMap<>();
     private final Map<Host, Long> movedAt = new HashMap<>();
-    private final Map<Pair, Route> ways = new HashMap<>();
+    private final Map<Pair, Route> routes = new HashMap<>();
 
     /// The drop rate, per thousand messages. The rates below use the same unit.
     private int lost;
 
-    private int doubled;
-    private int overtaking;
-    private int parted;
+    private int duplicated;
+    private int reordered;
+    private int splitRate;
 
     /// The baseline rate, per thousand, at which multi-entry appends are split. It models entry sizes, so it holds
     /// for the whole run.
-    private final int alwaysParted;
+    private final int baseSplitRate;
 
     private int snapshots;
 
@@ -89,8 +89,8 @@ final class Network {
         this.trace = trace;
         this.random = random;
         this.tap = tap;
-        this.alwaysParted = random.nextInt(3) * 300;
-        this.parted = alwaysParted;
+        this.baseSplitRate = random.nextInt(3) * 300;
+        this.splitRate = baseSplitRate;
     }
 
     void add(Host host) {
@@ -101,8 +101,8 @@ final class Network {
     void move(Host host, List<String> urls) {
         urls.forEach(url -> byUrl.put(url, host));
         movedAt.put(host, eventQueue.now());
-        eventQueue.in(MOVING, () -> {
-            boolean again = eventQueue.now() - movedAt.getOrDefault(host, 0L) < MOVING;
+        eventQueue.in(MOVE_GRACE_PERIOD, () -> {
+            boolean again = eventQueue.now() - movedAt.getOrDefault(host, 0L) < MOVE_GRACE_PERIOD;
             if (!again) {
                 byUrl.entrySet().removeIf(one -> one.getValue() == host && !urls.contains(one.getKey()));
             }
@@ -122,7 +122,7 @@ final class Network {
     // Faults
 
     void cut(Host from, Host to) {
-        way(from, to).cut = true;
+        route(from, to).cut = true;
     }
 
     /// Drops the entries of a leader's own term for a while. Older entries still arrive.
@@ -130,11 +130,11 @@ final class Network {
         stutters.put(leader, eventQueue.now() + nanos);
     }
 
-    void mend(Host from, Host to) {
-        mend(way(from, to));
+    void reconnect(Host from, Host to) {
+        reconnect(route(from, to));
     }
 
-    private void mend(Route route) {
+    private void reconnect(Route route) {
         if (route.cut) {
             route.cut = false;
             route.openSince = eventQueue.now();
@@ -142,20 +142,20 @@ final class Network {
     }
 
     void slowDown(Host from, Host to, long nanos) {
-        way(from, to).extraNanos = nanos;
+        route(from, to).extraNanos = nanos;
     }
 
-    void disturb(int lostPerThousand, int doubledPerThousand, int overtakingPerThousand, int partedPerThousand) {
+    void disturb(int lostPerThousand, int duplicatedPerThousand, int reorderedPerThousand, int splitPerThousand) {
         lost = lostPerThousand;
-        doubled = doubledPerThousand;
-        overtaking = overtakingPerThousand;
-        parted = partedPerThousand;
+        duplicated = duplicatedPerThousand;
+        reordered = reorderedPerThousand;
+        splitRate = splitPerThousand;
     }
 
     void heal() {
-        disturb(0, 0, 0, alwaysParted);
-        for (var route : ways.values()) {
-            mend(route);
+        disturb(0, 0, 0, baseSplitRate);
+        for (var route : routes.values()) {
+            reconnect(route);
             route.extraNanos = 0;
         }
         stutters.clear();
@@ -180,16 +180,16 @@ final class Network {
 
     /// Returns whether a request and its response would get through now.
     boolean connects(Host one, Host other) {
-        return other.isUp() && !other.isPaused() && !way(one, other).cut && !way(other, one).cut;
+        return other.isUp() && !other.isPaused() && !route(one, other).cut && !route(other, one).cut;
     }
 
-    private Route way(Host from, Host to) {
-        return ways.computeIfAbsent(new Pair(from, to), _ -> new Route());
+    private Route route(Host from, Host to) {
+        return routes.computeIfAbsent(new Pair(from, to), _ -> new Route());
     }
 
     long delay(Host from, Host to) {
         long nanos = (100 + random.nextInt(1_500)) * EventQueue.MICROSECOND;
-        return nanos + way(from, to).extraNanos;
+        return nanos + route(from, to).extraNanos;
     }
 
     // Messages
@@ -246,15 +246,15 @@ final class Network {
                             old,
                             whole.commit()));
                 }
-            } else if (whole.entries().size() > 1 && random.nextInt(1000) < parted) {
-                part(whole);
+            } else if (whole.entries().size() > 1 && random.nextInt(1000) < splitRate) {
+                split(whole);
             } else {
                 send(whole);
             }
         }
 
         /// Splits an append in two, as a leader with larger entries would. The second part may be dropped.
-        private void part(Message.Append whole) {
+        private void split(Message.Append whole) {
             int first = 1 + random.nextInt(whole.entries().size() - 1);
             var last = whole.entries().get(first - 1);
             var head = whole.entries().subList(0, first);
@@ -270,15 +270,15 @@ final class Network {
         private void send(Message message) {
             var to = find(message.to());
             var name = to == null ? "nobody" : to.name;
-            if (isUsual(message)) {
-                trace.addUnseen(sender.name, "->", name, MessageFormatter.of(message));
+            if (isPlainHeartbeat(message)) {
+                trace.addToHash(sender.name, "->", name, MessageFormatter.of(message));
             } else {
                 trace.add(sender.name, "->", name, MessageFormatter.of(message));
             }
             if (to == null) {
                 return;
             }
-            var route = way(sender, to);
+            var route = route(sender, to);
             if (route.cut || random.nextInt(1000) < lost) {
                 if (random.nextInt(3) == 0) {
                     unreachable(message.to(), random.nextInt(300));
@@ -286,7 +286,7 @@ final class Network {
                 return;
             }
             long arrival = eventQueue.now() + delay(sender, to);
-            if (random.nextInt(1000) < overtaking) {
+            if (random.nextInt(1000) < reordered) {
                 arrival += random.nextInt(400) * EventQueue.MILLISECOND;
             } else {
                 arrival = Math.max(arrival, route.lastArrival);
@@ -296,19 +296,19 @@ final class Network {
             var bytes = MessageCodec.encode(message);
             eventQueue.at(arrival, () -> arrive(to, target, decoded(bytes)));
             // Proposals are never duplicated: raft relies on the transport for that, and would append both.
-            if (random.nextInt(1000) < doubled && !(message instanceof Message.Propose)) {
+            if (random.nextInt(1000) < duplicated && !(message instanceof Message.Propose)) {
                 long again = arrival + random.nextInt(400) * EventQueue.MILLISECOND;
                 eventQueue.at(again, () -> arrive(to, to.life(), decoded(bytes)));
             }
         }
 
-        private static boolean isUsual(Message message) {
+        private static boolean isPlainHeartbeat(Message message) {
             return (message instanceof Message.Heartbeat beat && beat.context().length == 0)
                     || (message instanceof Message.HeartbeatReply reply && reply.context().length == 0);
         }
 
         private void arrive(Host to, int target, Message message) {
-            if (way(sender, to).cut) {
+            if (route(sender, to).cut) {
                 return; // the route was cut while the message was in flight
             }
             if (!to.isUp() || to.life() != target) {
@@ -318,7 +318,7 @@ final class Network {
             to.soon(target, 0, () -> {
                 var inbound = to.engine();
                 if (inbound.membership().isRemoved(message.from())) {
-                    tellRemoved();
+                    reportRemoved();
                     return;
                 }
                 // A connecting peer announces its URLs, so that a member without a log can reply.
@@ -335,7 +335,7 @@ final class Network {
             report(delayMillis * EventQueue.MILLISECOND, receiver -> receiver.unreachable(member));
         }
 
-        private void tellRemoved() {
+        private void reportRemoved() {
             report(EventQueue.MILLISECOND, RaftReceiver::removed);
         }
 
@@ -380,7 +380,7 @@ final class Network {
             var to = find(member);
             return to == null || !connects(sender, to)
                     ? OptionalLong.empty()
-                    : OptionalLong.of(sender.clock.at(way(sender, to).openSince));
+                    : OptionalLong.of(sender.clock.at(route(sender, to).openSince));
         }
 
         // Snapshots
@@ -416,8 +416,8 @@ final class Network {
         private final boolean cutOff = random.nextInt(6) == 0;
         private final boolean reportLost = random.nextInt(10) == 0;
         private final boolean lacksEnd = !cutOff && random.nextInt(12) == 0;
-        private RaftReceiver.@Nullable SnapshotSink inlet;
-        private final List<byte[]> pieces = new ArrayList<>();
+        private RaftReceiver.@Nullable SnapshotSink sink;
+        private final List<byte[]> chunks = new ArrayList<>();
         private boolean ended;
 
         Transfer(Outgoing way, Host to, OutgoingSnapshot snapshot) {
@@ -429,7 +429,7 @@ final class Network {
 
         void begin() {
             try {
-                takePieces();
+                readChunks();
             } catch (IOException failed) {
                 trace.add(way.sender.name, "can't read the snapshot:", String.valueOf(failed.getMessage()));
                 end(false);
@@ -440,49 +440,49 @@ final class Network {
                 return;
             }
             if (cutOff) {
-                pieces.subList(random.nextInt(pieces.size()), pieces.size()).clear();
+                chunks.subList(random.nextInt(chunks.size()), chunks.size()).clear();
             } else if (lacksEnd) {
-                pieces.removeLast();
+                chunks.removeLast();
             }
             next(0);
         }
 
-        private void takePieces() throws IOException {
+        private void readChunks() throws IOException {
             try (var source = snapshot.database()) {
-                var buffer = ByteBuffer.allocate(PIECE_BYTES);
+                var buffer = ByteBuffer.allocate(CHUNK_BYTES);
                 while (source.read(buffer) >= 0) {
                     buffer.flip();
-                    var piece = new byte[buffer.remaining()];
-                    buffer.get(piece);
-                    pieces.add(piece);
+                    var chunk = new byte[buffer.remaining()];
+                    buffer.get(chunk);
+                    chunks.add(chunk);
                     buffer.clear();
                 }
             }
         }
 
         private boolean arrives() {
-            return to.isUp() && to.life() == target && !Network.this.way(way.sender, to).cut;
+            return to.isUp() && to.life() == target && !Network.this.route(way.sender, to).cut;
         }
 
-        private void next(int piece) {
+        private void next(int chunk) {
             eventQueue.in(delay(way.sender, to), () -> {
                 if (to.isUp() && to.isPaused()) {
-                    next(piece);
-                } else if (!arrives() || !to.now(target, () -> step(piece))) {
+                    next(chunk);
+                } else if (!arrives() || !to.now(target, () -> step(chunk))) {
                     end(false);
                 }
             });
         }
 
-        private void step(int piece) throws MalformedException {
+        private void step(int chunk) throws MalformedException {
             try {
-                if (piece == 0) {
-                    inlet = to.engine().receiveSnapshot(onTheWire());
+                if (chunk == 0) {
+                    sink = to.engine().receiveSnapshot(onTheWire());
                 }
-                var open = Objects.requireNonNull(inlet);
-                if (piece < pieces.size()) {
-                    open.write(ByteBuffer.wrap(pieces.get(piece)));
-                    next(piece + 1);
+                var open = Objects.requireNonNull(sink);
+                if (chunk < chunks.size()) {
+                    open.write(ByteBuffer.wrap(chunks.get(chunk)));
+                    next(chunk + 1);
                 } else if (cutOff) {
                     end(false);
                 } else {
@@ -516,7 +516,7 @@ final class Network {
 
         private void close() {
             try (var _ = snapshot.database();
-                    var _ = inlet) {
+                    var _ = sink) {
                 // Only closes both; closing twice is harmless.
             } catch (IOException | SimulatedCrash alreadyOver) {
                 trace.add(to.name, "can't close:", String.valueOf(alreadyOver.getMessage()));

@@ -40,7 +40,7 @@ final class Operators {
 
     void defragment(Host host) {
         trace.add(host.name, "is to be defragmented");
-        ask(host, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance(), _ -> {});
+        call(host, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance(), _ -> {});
     }
 
     /// Requests a leadership transfer.
@@ -50,18 +50,18 @@ final class Operators {
         trace.add(leader.name, "is to hand over to", target.name);
         var request =
                 MoveLeaderRequest.newBuilder().setTargetID(target.memberId()).build();
-        ask(leader, MaintenanceGrpc.getMoveLeaderMethod(), request, then);
+        call(leader, MaintenanceGrpc.getMoveLeaderMethod(), request, then);
     }
 
     /// Raises or disarms a CORRUPT alarm for a member.
-    void accuse(Host through, long member, AlarmAction action) {
+    void corruptAlarm(Host through, long member, AlarmAction action) {
         trace.add(through.name, "is told of damage:", Long.toHexString(member), action.name());
         var request = AlarmRequest.newBuilder()
                 .setAction(action)
                 .setMemberID(member)
                 .setAlarm(AlarmType.CORRUPT)
                 .build();
-        ask(through, MaintenanceGrpc.getAlarmMethod(), request, _ -> {});
+        call(through, MaintenanceGrpc.getAlarmMethod(), request, _ -> {});
     }
 
     void add(Host through, Host added, boolean asLearner, Runnable whenDone) {
@@ -70,19 +70,19 @@ final class Operators {
                 .addPeerURLs(Host.peerUrl(added.name))
                 .setIsLearner(asLearner)
                 .build();
-        ask(through, ClusterGrpc.getMemberAddMethod(), request, _ -> whenDone.run());
+        call(through, ClusterGrpc.getMemberAddMethod(), request, _ -> whenDone.run());
     }
 
     void promote(Host through, long learner) {
         trace.add(through.name, "is to promote", Long.toHexString(learner));
         var request = MemberPromoteRequest.newBuilder().setID(learner).build();
-        ask(through, ClusterGrpc.getMemberPromoteMethod(), request, _ -> {});
+        call(through, ClusterGrpc.getMemberPromoteMethod(), request, _ -> {});
     }
 
     void remove(Host through, Host removed, Runnable whenDone) {
         trace.add(through.name, "is to remove", removed.name);
         var request = MemberRemoveRequest.newBuilder().setID(removed.memberId()).build();
-        ask(through, ClusterGrpc.getMemberRemoveMethod(), request, _ -> whenDone.run());
+        call(through, ClusterGrpc.getMemberRemoveMethod(), request, _ -> whenDone.run());
     }
 
     /// Updates a member's peer URLs.
@@ -92,7 +92,7 @@ final class Operators {
                 .setID(member.memberId())
                 .addAllPeerURLs(peerUrls)
                 .build();
-        ask(through, ClusterGrpc.getMemberUpdateMethod(), request, _ -> whenDone.run());
+        call(through, ClusterGrpc.getMemberUpdateMethod(), request, _ -> whenDone.run());
     }
 
     /// Proposes a configuration change directly, bypassing the services' admission checks.
@@ -119,7 +119,7 @@ final class Operators {
                 }));
     }
 
-    private <Q extends Message, A> void ask(
+    private <Q extends Message, A> void call(
             Host host, MethodDescriptor<Q, A> method, Q request, Consumer<Status> then) {
         var call = simEndpoints.asRoot(host).newCall(method, CallOptions.DEFAULT);
         call.start(

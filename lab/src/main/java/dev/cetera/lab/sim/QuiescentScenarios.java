@@ -28,7 +28,7 @@ final class QuiescentScenarios {
     private static final long QUIET = 3_100 * EventQueue.MILLISECOND;
 
     /// The time within which a request reaches its member.
-    private static final long UNTIL_ASKED = 100 * EventQueue.MILLISECOND;
+    private static final long REQUEST_LATENCY = 100 * EventQueue.MILLISECOND;
 
     /// A member's maximum number of ReadIndex requests in flight. If all of them are lost, no later request masks
     /// the loss.
@@ -50,7 +50,7 @@ final class QuiescentScenarios {
 
     /// Whether the response to a failed leadership transfer is outstanding. It arrives long after the leader has
     /// resumed work.
-    private boolean unanswered;
+    private boolean transferPending;
 
     QuiescentScenarios(FinalChecks finalChecks, Network network, Operators operators, EventQueue eventQueue) {
         this.finalChecks = finalChecks;
@@ -64,12 +64,12 @@ final class QuiescentScenarios {
         if (finalChecks.members().size() > 2) {
             renewCheckpointed();
             renewLate();
-            handOver();
-            askInVain();
-            askAgain();
-            doWithoutLeader();
+            transferLeadership();
+            requestImpossibleChanges();
+            retryLostRequests();
+            replaceIsolatedLeader();
         }
-        doWithoutSome();
+        keepLeaderWithoutMinority();
         finalChecks.members().forEach(Host::losePower);
         finalChecks.await(finalChecks::unsettled);
     }
@@ -110,10 +110,10 @@ final class QuiescentScenarios {
         operators.moveLeader(leader, next, _ -> {});
         var lessor = next.engine().machine().leases();
         finalChecks.await(() -> lessor.isPrimary() ? null : leader + " can't hand over to " + next);
-        long least = CHECKPOINTED_TTL - (eventQueue.now() - renewed) / EventQueue.SECOND - 2;
+        long minTtl = CHECKPOINTED_TTL - (eventQueue.now() - renewed) / EventQueue.SECOND - 2;
         long left = lessor.timeToLive(LEASE, next.clock.nanos()).remainingSeconds();
         ReferenceLog.check(
-                !granted || left >= least, () -> next + " shortens a renewed lease to its checkpoint: " + left + " s");
+                !granted || left >= minTtl, () -> next + " shortens a renewed lease to its checkpoint: " + left + " s");
         finalChecks.await(finalChecks::livingLeases);
         finalChecks.await(finalChecks::unsettled);
     }
@@ -128,8 +128,8 @@ final class QuiescentScenarios {
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(1));
         leader.soon(leader.life(), 0, () -> leader.engine().proposer().propose(grant, countedBy(new AtomicInteger())));
         // A cluster without space grants no lease.
-        long patience = eventQueue.now() + 3 * EventQueue.SECOND;
-        while (lessor.expiredAt(leader.clock.nanos(), 1).isEmpty() && eventQueue.now() < patience) {
+        long deadline = eventQueue.now() + 3 * EventQueue.SECOND;
+        while (lessor.expiredAt(leader.clock.nanos(), 1).isEmpty() && eventQueue.now() < deadline) {
             eventQueue.runUntil(eventQueue.now() + 10 * EventQueue.MILLISECOND);
         }
         var renewed = new AtomicInteger();
@@ -144,13 +144,13 @@ final class QuiescentScenarios {
     }
 
     /// Transfers leadership, and checks that reads succeed without a client write in the new term.
-    private void handOver() throws Exception {
+    private void transferLeadership() throws Exception {
         var leader = leader();
         var next = allBut(leader).getFirst();
-        boolean[] told = {false};
-        operators.moveLeader(leader, next, status -> told[0] = status.isOk());
+        boolean[] acknowledged = {false};
+        operators.moveLeader(leader, next, status -> acknowledged[0] = status.isOk());
         finalChecks.await(() -> next.leads() ? null : leader + " can't hand over to " + next);
-        finalChecks.await(() -> told[0] ? null : leader + " does not say that it has handed over to " + next);
+        finalChecks.await(() -> acknowledged[0] ? null : leader + " does not say that it has handed over to " + next);
         finalChecks.await(finalChecks::unsettled);
         finalChecks.readEverywhere();
     }
@@ -158,21 +158,21 @@ final class QuiescentScenarios {
     /// Asks the leader to transfer leadership to an unreachable member, and to remove a member that the quorum needs.
     /// It must soon accept requests again, and must remove no member. A cluster of even size has one more reachable
     /// member than it needs.
-    private void askInVain() throws Exception {
+    private void requestImpossibleChanges() throws Exception {
         var leader = leader();
         var others = allBut(leader);
         var needed = others.getLast();
-        deafen(others);
-        unanswered = true;
-        operators.moveLeader(leader, others.getFirst(), _ -> unanswered = false);
+        isolateMinority(others);
+        transferPending = true;
+        operators.moveLeader(leader, others.getFirst(), _ -> transferPending = false);
         if (others.size() % 2 == 0) {
             operators.remove(leader, needed, () -> {});
         }
-        eventQueue.runUntil(eventQueue.now() + UNTIL_ASKED);
+        eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
         finalChecks.agree(leader);
         network.heal();
         // By then, a member close to its election timeout has heard from the leader or has campaigned.
-        eventQueue.runUntil(eventQueue.now() + 2 * UNTIL_ASKED);
+        eventQueue.runUntil(eventQueue.now() + 2 * REQUEST_LATENCY);
         finalChecks.await(finalChecks::unsettled);
         ReferenceLog.check(
                 finalChecks.members().contains(needed),
@@ -181,31 +181,31 @@ final class QuiescentScenarios {
 
     /// Issues a renewal and several reads at a follower that briefly cannot reach the leader. The follower must
     /// retry them itself. A response that the lease does not exist also counts.
-    private void askAgain() throws Exception {
+    private void retryLostRequests() throws Exception {
         var leader = leader();
-        var asking = allBut(leader).getFirst();
+        var follower = allBut(leader).getFirst();
         var renewed = new AtomicInteger();
         var read = new AtomicInteger();
-        network.cut(asking, leader);
-        asking.soon(asking.life(), 0, () -> asking.engine().leaseRouter().renew(1, countedBy(renewed)));
+        network.cut(follower, leader);
+        follower.soon(follower.life(), 0, () -> follower.engine().leaseRouter().renew(1, countedBy(renewed)));
         for (int i = 0; i < READERS; i++) {
-            asking.soon(
-                    asking.life(),
-                    i * UNTIL_ASKED / (READERS + 1),
-                    () -> asking.engine().linearize(countedBy(read)));
+            follower.soon(
+                    follower.life(),
+                    i * REQUEST_LATENCY / (READERS + 1),
+                    () -> follower.engine().linearize(countedBy(read)));
         }
-        eventQueue.runUntil(eventQueue.now() + UNTIL_ASKED);
+        eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
         network.heal();
-        finalChecks.await(() -> renewed.get() > 0 ? null : asking + " does not ask its leader again");
-        finalChecks.await(() -> read.get() >= READERS ? null : asking + " does not ask again where to read");
+        finalChecks.await(() -> renewed.get() > 0 ? null : follower + " does not ask its leader again");
+        finalChecks.await(() -> read.get() >= READERS ? null : follower + " does not ask again where to read");
         finalChecks.await(finalChecks::unsettled);
     }
 
-    private static <T> Callback<T> countedBy(AtomicInteger answers) {
+    private static <T> Callback<T> countedBy(AtomicInteger responses) {
         return new Callback<>() {
             @Override
             public void done(T value) {
-                answers.incrementAndGet();
+                responses.incrementAndGet();
             }
 
             @Override
@@ -214,13 +214,13 @@ final class QuiescentScenarios {
     }
 
     /// Drops all messages to the largest minority of members.
-    private void deafen(List<Host> others) {
+    private void isolateMinority(List<Host> others) {
         for (var absent : others.subList(0, others.size() / 2)) {
             allBut(absent).forEach(other -> network.cut(other, absent));
         }
     }
 
-    private void doWithoutLeader() throws Exception {
+    private void replaceIsolatedLeader() throws Exception {
         var leader = leader();
         var others = allBut(leader);
         for (var other : others) {
@@ -234,12 +234,12 @@ final class QuiescentScenarios {
 
     /// Drops all messages to a minority, whose campaigns must not depose the leader. The cluster stays idle until
     /// the power failure that follows, which exposes writes deferred until the next request.
-    private void doWithoutSome() throws Exception {
+    private void keepLeaderWithoutMinority() throws Exception {
         var leader = leader();
         long term = leader.engine().status().term();
-        deafen(allBut(leader));
+        isolateMinority(allBut(leader));
         eventQueue.runUntil(eventQueue.now() + QUIET);
-        finalChecks.await(() -> unanswered ? "nobody says what became of a handover in vain" : null);
+        finalChecks.await(() -> transferPending ? "nobody says what became of a handover in vain" : null);
         ReferenceLog.check(
                 leader.leads() && leader.engine().status().term() == term,
                 () -> leader + " gave up leading term " + term + ", and a majority was there all the time");

@@ -30,7 +30,7 @@ final class QuotaTracker {
     }
 
     /// Records a member's state after its start or one of its steps.
-    void look(Host host) {
+    void inspect(Host host) {
         if (quotaBytes == 0) {
             return;
         }

@@ -14,7 +14,7 @@ final class ReadProbes {
 
     /// The deadline of a probe. A member times out a read at its next sweep after five seconds plus two election
     /// timeouts, and its clock may be slow.
-    private static final long TOLD_WITHIN = 8 * EventQueue.SECOND;
+    private static final long COMPLETES_WITHIN = 8 * EventQueue.SECOND;
 
     private final EventQueue eventQueue;
     private final Trace trace;
@@ -25,7 +25,7 @@ final class ReadProbes {
     private long applied;
 
     private int answered;
-    private boolean over;
+    private boolean stopped;
 
     /// Creates the probes.
     ///
@@ -39,11 +39,11 @@ final class ReadProbes {
 
     void begin() {
         eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
-            if (!over) {
+            if (!stopped) {
                 var up = hosts.stream().filter(Host::isUp).toList();
                 if (!up.isEmpty()) {
                     var host = up.get(random.nextInt(up.size()));
-                    host.soon(host.life(), 0, () -> ask(host));
+                    host.soon(host.life(), 0, () -> sendProbe(host));
                 }
                 begin();
             }
@@ -51,12 +51,12 @@ final class ReadProbes {
     }
 
     /// Records a member's applied index after one of its steps.
-    void look(Host host) {
+    void inspect(Host host) {
         applied = Math.max(applied, host.engine().appliedIndex());
     }
 
     void end() {
-        over = true;
+        stopped = true;
     }
 
     /// Returns the number of successful probes.
@@ -64,18 +64,18 @@ final class ReadProbes {
         return answered;
     }
 
-    private void ask(Host host) {
+    private void sendProbe(Host host) {
         var probe = new Probe(host);
         host.engine().linearize(probe);
-        eventQueue.in(TOLD_WITHIN, probe::requireEnd);
+        eventQueue.in(COMPLETES_WITHIN, probe::requireEnd);
     }
 
     private final class Probe implements Callback<Long> {
         private final Host host;
         private final int life;
         private final long begun = eventQueue.now();
-        private final long least = applied;
-        private boolean told;
+        private final long minIndex = applied;
+        private boolean completed;
 
         Probe(Host host) {
             this.host = host;
@@ -84,11 +84,12 @@ final class ReadProbes {
 
         @Override
         public void done(Long index) {
-            told = true;
+            completed = true;
             answered++;
             ReferenceLog.check(
-                    index >= least,
-                    () -> host + " would read at " + index + ", and " + least + " was applied before the read began");
+                    index >= minIndex,
+                    () -> host + " would read at " + index + ", and " + minIndex
+                            + " was applied before the read began");
             ReferenceLog.check(
                     index <= host.engine().appliedIndex(),
                     () -> host + " would read at " + index + ", and has applied "
@@ -97,14 +98,14 @@ final class ReadProbes {
 
         @Override
         public void refused(Refusal why) {
-            told = true;
+            completed = true;
             trace.add(host.name, "refuses to say where to read:", why.text());
         }
 
         /// Checks that the probe has completed, unless the member stopped or was paused.
         void requireEnd() {
-            boolean hasAnExcuse = host.life() != life || host.awakeSince() > begun;
-            ReferenceLog.check(told || hasAnExcuse, () -> host + " lets a reader wait for ever");
+            boolean wasInterrupted = host.life() != life || host.awakeSince() > begun;
+            ReferenceLog.check(completed || wasInterrupted, () -> host + " lets a reader wait for ever");
         }
     }
 }

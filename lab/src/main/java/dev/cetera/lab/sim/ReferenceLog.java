@@ -120,19 +120,19 @@ final class ReferenceLog {
     private static final int CONFIGURATIONS = 3;
 
     /// The minimum TTL in seconds: 1.5 election timeouts, rounded up, so that no lease expires during an election.
-    private static final long LEAST_TTL = 2;
+    private static final long MIN_TTL = 2;
 
     private final List<Entry> committed = new ArrayList<>();
-    private final List<AppliedState> moments = new ArrayList<>();
+    private final List<AppliedState> appliedStates = new ArrayList<>();
     private final Map<Long, Change> changes = new HashMap<>();
     private final Set<Alarm> raised = new HashSet<>();
     private final Set<AlarmType> alarms = EnumSet.noneOf(AlarmType.class);
 
     /// The members for which a CORRUPT alarm is expected.
-    private final Set<Long> accused = new HashSet<>();
+    private final Set<Long> expectedCorrupt = new HashSet<>();
 
     /// The number of committed CORRUPT alarms.
-    private int accusations;
+    private int corruptAlarmCount;
 
     private final Map<Long, State> states = new HashMap<>();
     private final Model model = new Model();
@@ -165,7 +165,7 @@ final class ReferenceLog {
     private final PasswordHistory passwordHistory = new PasswordHistory();
 
     /// Each member's view at its last full check.
-    private final Map<Host, HeldView> held = new HashMap<>();
+    private final Map<Host, HeldView> heldViews = new HashMap<>();
 
     /// The most recent voter sets, newest last.
     private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>(List.of(Set.of()));
@@ -178,7 +178,7 @@ final class ReferenceLog {
 
     ReferenceLog(Listener listener) {
         this.listener = listener;
-        moments.add(new AppliedState(
+        appliedStates.add(new AppliedState(
                 model.revision(), model.compacted(), Set.of(), Set.of(), members, learners, authModel));
     }
 
@@ -208,7 +208,7 @@ final class ReferenceLog {
 
     /// Returns the voters after the entry at `index`.
     Set<Long> votersAt(long index) {
-        var state = moments.get((int) index);
+        var state = appliedStates.get((int) index);
         return without(state.members(), state.learners());
     }
 
@@ -245,7 +245,7 @@ final class ReferenceLog {
 
     /// Returns the maximum number of leases that existed at once.
     int mostLeases() {
-        return moments.stream()
+        return appliedStates.stream()
                 .mapToInt(appliedState -> appliedState.leases().size())
                 .max()
                 .orElse(0);
@@ -267,17 +267,17 @@ final class ReferenceLog {
 
     /// Allows a CORRUPT alarm for a member. No simulated member is really corrupt, so any other such alarm is a
     /// violation.
-    void accuse(long member) {
-        accused.add(member);
+    void expectCorruptAlarm(long member) {
+        expectedCorrupt.add(member);
     }
 
     /// Returns the number of committed CORRUPT alarms.
-    int accusations() {
-        return accusations;
+    int corruptAlarmCount() {
+        return corruptAlarmCount;
     }
 
     /// Returns the members with an active CORRUPT alarm.
-    List<Long> suspects() {
+    List<Long> corruptMembers() {
         return raised.stream()
                 .filter(alarm -> alarm.type() == AlarmType.CORRUPT)
                 .map(Alarm::member)
@@ -290,8 +290,9 @@ final class ReferenceLog {
     }
 
     /// Returns whether the predicate held for the members and auth state after any entry.
-    boolean wasEver(BiPredicate<Set<Long>, AuthModel> so) {
-        return moments.stream().anyMatch(appliedState -> so.test(appliedState.members(), appliedState.access()));
+    boolean wasEver(BiPredicate<Set<Long>, AuthModel> predicate) {
+        return appliedStates.stream()
+                .anyMatch(appliedState -> predicate.test(appliedState.members(), appliedState.access()));
     }
 
     /// Returns the user of each token that no entry has invalidated.
@@ -302,8 +303,8 @@ final class ReferenceLog {
     /// Returns whether a user was permitted to watch a range at any time since a revision was created. A user who
     /// regains permission may receive the event then.
     boolean mayHaveWatched(long revision, String user, ByteString key, ByteString end) {
-        for (int i = moments.size() - 1; i >= 0 && moments.get(i).revision() >= revision; i--) {
-            if (moments.get(i).access().mayWatch(user, key, end)) {
+        for (int i = appliedStates.size() - 1; i >= 0 && appliedStates.get(i).revision() >= revision; i--) {
+            if (appliedStates.get(i).access().mayWatch(user, key, end)) {
                 return true;
             }
         }
@@ -335,7 +336,7 @@ final class ReferenceLog {
         committed.add(entry);
         apply(entry);
         storedCheckpoints.retainAll(model.leases().keySet());
-        moments.add(new AppliedState(
+        appliedStates.add(new AppliedState(
                 model.revision(),
                 model.compacted(),
                 leases(),
@@ -347,7 +348,7 @@ final class ReferenceLog {
     }
 
     private Set<Long> leases() {
-        var before = moments.getLast().leases();
+        var before = appliedStates.getLast().leases();
         var now = model.leases().keySet();
         return before.equals(now) ? before : new TreeSet<>(now);
     }
@@ -371,11 +372,11 @@ final class ReferenceLog {
         switch (decoded) {
             case EntryPayload.Empty() -> {}
             case EntryPayload.V2(var request) -> {
-                once(request.getID(), entry);
+                checkUnique(request.getID(), entry);
                 published.add(request.getVal());
             }
             case EntryPayload.V3 payload -> {
-                once(payload.id(), entry);
+                checkUnique(payload.id(), entry);
                 var request = payload.request();
                 if (Members.concerns(request)) {
                     applyToCluster(request);
@@ -462,7 +463,7 @@ final class ReferenceLog {
         if (AuthModel.isAboutAccounts(request)) {
             var before = authModel;
             authModel = before.after(request, clusterVersion);
-            followTokens(request, before);
+            trackTokens(request, before);
             return;
         }
         long before = model.revision();
@@ -491,7 +492,7 @@ final class ReferenceLog {
     }
 
     /// Tracks tokens. A password change, the deletion of the user and disabling auth invalidate them.
-    private void followTokens(InternalRaftRequest request, AuthModel before) {
+    private void trackTokens(InternalRaftRequest request, AuthModel before) {
         if (request.hasAuthenticate()) {
             var given = request.getAuthenticate();
             if (before.enabled() && before.users().containsKey(given.getName())) {
@@ -521,10 +522,10 @@ final class ReferenceLog {
         switch (request.getAction()) {
             case ACTIVATE -> {
                 check(
-                        alarm != AlarmType.CORRUPT || accused.contains(request.getMemberID()),
+                        alarm != AlarmType.CORRUPT || expectedCorrupt.contains(request.getMemberID()),
                         () -> Long.toHexString(request.getMemberID())
                                 + " is taken for damaged by a member, and has the same keys as all");
-                accusations += alarm == AlarmType.CORRUPT ? 1 : 0;
+                corruptAlarmCount += alarm == AlarmType.CORRUPT ? 1 : 0;
                 raised.add(new Alarm(request.getMemberID(), alarm));
                 ranOutOfSpace |= alarm == AlarmType.NOSPACE;
             }
@@ -559,7 +560,7 @@ final class ReferenceLog {
 
     /// Checks that no request is committed twice. The ID alone may repeat, because it derives from the wall clock
     /// at startup, which may have been set back.
-    private void once(long requestId, Entry entry) {
+    private void checkUnique(long requestId, Entry entry) {
         check(
                 requestId == 0 || requests.add(ByteString.copyFrom(entry.data())),
                 () -> "the request " + Long.toHexString(requestId) + " at " + entry + " is in the log already");
@@ -631,7 +632,7 @@ final class ReferenceLog {
 
     /// Compares the inexpensive parts of a member's state with the expected state at an index.
     void checkQuickly(Host host, long index) {
-        var appliedState = moments.get((int) index);
+        var appliedState = appliedStates.get((int) index);
         var machine = host.engine().machine();
         var view = machine.store().view();
         check(
@@ -670,13 +671,13 @@ final class ReferenceLog {
     /// this index.
     void checkAll(Host host, long index) throws IOException {
         checkQuickly(host, index);
-        var appliedState = moments.get((int) index);
+        var appliedState = appliedStates.get((int) index);
         var machine = host.engine().machine();
         var store = machine.store();
         var wanted = model.at(appliedState.revision());
         checkKeys(host, appliedState.revision());
-        checkHeld(host);
-        checkEnds(host);
+        checkHeldView(host);
+        checkExpiryOrder(host);
         var leases = new ArrayList<>(machine.leases().list());
         leases.sort(null);
         check(
@@ -700,7 +701,7 @@ final class ReferenceLog {
         if (index == lastIndex()) {
             checkAlarms(host);
         }
-        new AuthProbes(host, appliedState.access(), appliedState.leases(), wanted.values()).come();
+        new AuthProbes(host, appliedState.access(), appliedState.leases(), wanted.values()).run();
         // For a compacted store without keys, etcd's hash depends on the compaction's progress.
         boolean hashed = appliedState.compacted() < 0 || !wanted.isEmpty();
         var hash = hashed && store.hashKv(0) instanceof Outcome.Done<KvHash>(var found) ? found.hash() : null;
@@ -715,7 +716,7 @@ final class ReferenceLog {
                 appliedState.compacted(),
                 leases,
                 machine.members().now().members().stream()
-                        .map(ReferenceLog::asKnown)
+                        .map(ReferenceLog::normalized)
                         .toList(),
                 machine.members().now().removed(),
                 machine.alarms().list(),
@@ -728,9 +729,9 @@ final class ReferenceLog {
     }
 
     /// Checks that a view's contents never change, unless a compaction or a snapshot invalidates it.
-    private void checkHeld(Host host) throws IOException {
+    private void checkHeldView(Host host) throws IOException {
         var now = new HeldView(host.life(), host.engine().machine().store().view());
-        var before = held.put(host, now);
+        var before = heldViews.put(host, now);
         if (before == null || before.life() != now.life() || before.view().revision() < model.compacted()) {
             return;
         }
@@ -745,7 +746,7 @@ final class ReferenceLog {
     }
 
     /// Checks that the lessor expires leases in deadline order.
-    private static void checkEnds(Host host) {
+    private static void checkExpiryOrder(Host host) {
         var lessor = host.engine().machine().leases();
         var ends = lessor.expiredAt(Long.MAX_VALUE, Integer.MAX_VALUE).stream()
                 .map(lease -> lessor.timeToLive(lease, 0).remainingSeconds())
@@ -766,7 +767,7 @@ final class ReferenceLog {
     private void checkTokens(Host host, long index) {
         for (var ended : endedTokens) {
             check(
-                    ended.index() > index || !host.takes(ended.token()),
+                    ended.index() > index || !host.acceptsToken(ended.token()),
                     () -> host + " still takes a token of " + ended.user() + " after entry " + index
                             + ", which ended with entry " + ended.index());
         }
@@ -786,7 +787,7 @@ final class ReferenceLog {
 
     /// Drops the name of a member that has not published its attributes, since members restored from a snapshot do
     /// not know it.
-    private static Member asKnown(Member member) {
+    private static Member normalized(Member member) {
         return member.clientUrls().isEmpty() ? Member.of(member.id(), member.peerUrls(), "") : member;
     }
 
@@ -803,9 +804,9 @@ final class ReferenceLog {
     /// @param revision the member's current revision
     void checkKeys(Host host, long revision) throws IOException {
         var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).at(revision);
-        var answer = host.engine().machine().store().range(query);
-        if (!(answer instanceof Outcome.Done<RangeResult>(var found))) {
-            throw broken(host + " can't read revision " + revision + ": " + answer);
+        var result = host.engine().machine().store().range(query);
+        if (!(result instanceof Outcome.Done<RangeResult>(var found))) {
+            throw broken(host + " can't read revision " + revision + ": " + result);
         }
         checkKeys(
                 host + " at revision " + revision,
@@ -836,19 +837,19 @@ final class ReferenceLog {
 
     /// Checks responses against the log. An acknowledged put or delete must have created the revision that it
     /// reports, with the model's result, and a lease grant must report the expected TTL.
-    void checkAnswers(History history) {
+    void checkResponses(History history) {
         passwordHistory.check(history);
         for (var operation : history.operations()) {
             if (operation.outcome() instanceof dev.cetera.lab.history.Outcome.Answered(var response)) {
                 switch (operation.request()) {
-                    case PutRequest put -> checkAnswer(operation, response, InternalRaftRequest::getPut, put);
+                    case PutRequest put -> checkResponse(operation, response, InternalRaftRequest::getPut, put);
                     case DeleteRangeRequest delete
                     when ((DeleteRangeResponse) response).getDeleted() > 0 ->
-                        checkAnswer(operation, response, InternalRaftRequest::getDeleteRange, delete);
+                        checkResponse(operation, response, InternalRaftRequest::getDeleteRange, delete);
                     case LeaseGrantRequest grant -> {
                         long ttl = ((LeaseGrantResponse) response).getTTL();
                         check(
-                                ttl == Math.max(grant.getTTL(), LEAST_TTL),
+                                ttl == Math.max(grant.getTTL(), MIN_TTL),
                                 () -> operation + " was granted for " + ttl + " s");
                     }
                     default -> {}
@@ -857,7 +858,7 @@ final class ReferenceLog {
         }
     }
 
-    private void checkAnswer(
+    private void checkResponse(
             Operation operation, Message response, Function<InternalRaftRequest, Message> kind, Message request) {
         var header = (ResponseHeader)
                 response.getField(response.getDescriptorForType().findFieldByName("header"));

@@ -17,7 +17,7 @@ final class ReleaseChanges {
     private static final int MAX_PAUSE_MILLIS = 400;
 
     /// One in this many rounds picks a new target, abandoning any unfinished change.
-    private static final int ONCE_ABANDONED = 15;
+    private static final int NEW_TARGET_ONE_IN = 15;
 
     private final EventQueue eventQueue;
     private final Trace trace;
@@ -51,7 +51,7 @@ final class ReleaseChanges {
     void runUntil(long end) {
         eventQueue.in((1 + random.nextInt(MAX_PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
             boolean mayStart = eventQueue.now() < end;
-            if (mayStart && random.nextInt(ONCE_ABANDONED) == 0) {
+            if (mayStart && random.nextInt(NEW_TARGET_ONE_IN) == 0) {
                 target = releases.get(random.nextInt(releases.size())).withoutPatch();
             }
             var wanted = target;

@@ -21,11 +21,11 @@ final class SeedWatchdog {
     private final Map<Thread, Run> runs = new HashMap<>();
 
     @GuardedBy("this")
-    private int looks;
+    private int polls;
 
     /// Registers a seed for the current thread.
     synchronized void begin(long seed, int members) {
-        runs.put(Thread.currentThread(), new Run(seed, members, looks));
+        runs.put(Thread.currentThread(), new Run(seed, members, polls));
     }
 
     synchronized void end() {
@@ -34,19 +34,20 @@ final class SeedWatchdog {
 
     /// Polls the running seeds. Returns the seed and stack traces of one that is stuck, or null.
     synchronized @Nullable String stuck() {
-        looks++;
+        polls++;
         for (var one : runs.entrySet()) {
             var run = one.getValue();
-            if (looks - run.since() > PATIENCE) {
+            if (polls - run.since() > PATIENCE) {
                 return "seed " + run.seed() + " does not end; replay it with '"
-                        + SimulationFailure.replay(run.seed(), run.members()) + "'. It is at\n" + place(one.getKey());
+                        + SimulationFailure.replay(run.seed(), run.members()) + "'. It is at\n"
+                        + stackTraces(one.getKey());
             }
         }
         return null;
     }
 
     /// Returns the stack traces of the stuck thread and of every [SimThread], for which it may be waiting.
-    private static String place(Thread stuck) {
+    private static String stackTraces(Thread stuck) {
         var text = new StringBuilder();
         Thread.getAllStackTraces().forEach((thread, frames) -> {
             if (thread == stuck || thread.getName().equals(SimThread.NAME)) {

@@ -64,7 +64,7 @@ final class Seeds {
     }
 
     private void work(long end, double seconds) {
-        while (mayGoOn() && progress.seconds() < seconds) {
+        while (shouldContinue() && progress.seconds() < seconds) {
             long seed = next.getAndIncrement();
             if (seed >= end) {
                 return;
@@ -73,7 +73,7 @@ final class Seeds {
         }
     }
 
-    private synchronized boolean mayGoOn() {
+    private synchronized boolean shouldContinue() {
         return failure == null && bug == null;
     }
 
@@ -89,7 +89,7 @@ final class Seeds {
         } catch (SimulationFailure failed) {
             failed(failed);
         } catch (RuntimeException | Error unexpected) {
-            notJudged(new IllegalStateException(
+            simulatorFailed(new IllegalStateException(
                     "seed " + seed + " could not be judged; replay it with '" + SimulationFailure.replay(seed, size)
                             + "'",
                     unexpected));
@@ -114,7 +114,7 @@ final class Seeds {
         }
     }
 
-    private synchronized void notJudged(IllegalStateException why) {
+    private synchronized void simulatorFailed(IllegalStateException why) {
         bug = why;
     }
 }

@@ -46,7 +46,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private boolean broken;
 
     /// Whether the call has ended for the client, by a status or by its own cancellation.
-    private boolean over;
+    private boolean ended;
 
     // Received by the client
     private final ArrayDeque<Part> arrived = new ArrayDeque<>();
@@ -54,7 +54,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private boolean delivering;
 
     /// The bytes that the server has sent and the client has not read.
-    private long untaken;
+    private long unreadBytes;
 
     SimCall(SimChannel channel, MethodDescriptor<Q, A> method, int window, long slowness) {
         this.channel = channel;
@@ -77,46 +77,46 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     public void start(Listener<A> responses, Metadata headers) {
         listener = responses;
         channel.begun(this);
-        channel.timeline().in(wireDelay(), () -> connect(headers));
-        lastToServer = channel.timeline().now();
+        channel.eventQueue().in(wireDelay(), () -> connect(headers));
+        lastToServer = channel.eventQueue().now();
     }
 
     @Override
     public void sendMessage(Q message) {
         var bytes = SimMarshalling.bytes(method.streamRequest(message));
-        channel.told(channel.name(), "is asked:", what(), new SimMarshalling.TracedMessage(message, bytes));
-        ship(() -> requireServer().arrived(bytes));
+        channel.trace(channel.name(), "is asked:", what(), new SimMarshalling.TracedMessage(message, bytes));
+        sendToServer(() -> requireServer().arrived(bytes));
     }
 
     @Override
     public void halfClose() {
-        ship(() -> requireServer().halfClosed());
+        sendToServer(() -> requireServer().halfClosed());
     }
 
     @Override
     public void request(int messages) {
         wanted = (int) Math.min(Integer.MAX_VALUE, (long) wanted + messages);
         if (!arrived.isEmpty()) {
-            channel.timeline().in(0, this::deliver);
+            channel.eventQueue().in(0, this::deliver);
         }
     }
 
     @Override
     public void cancel(@Nullable String why, @Nullable Throwable cause) {
-        if (over) {
+        if (ended) {
             return;
         }
-        over = true;
+        ended = true;
         toClient.clear();
         arrived.clear();
-        ship(() -> requireServer().cancelled());
+        sendToServer(() -> requireServer().cancelled());
         var status = Status.CANCELLED.withDescription(why).withCause(cause);
-        channel.timeline().in(0, () -> tellEnd(status, new Metadata()));
+        channel.eventQueue().in(0, () -> notifyClosed(status, new Metadata()));
     }
 
     @Override
     public boolean isReady() {
-        return listener != null && !over && !broken;
+        return listener != null && !ended && !broken;
     }
 
     private SimServerCall<?, ?> requireServer() {
@@ -151,20 +151,20 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
                 next();
             }
         });
-        channel.timeline().in(wireDelay(), () -> {
-            if (!over && !broken) {
+        channel.eventQueue().in(wireDelay(), () -> {
+            if (!ended && !broken) {
                 requireListener().onReady();
             }
         });
     }
 
-    private void ship(EventQueue.Action step) {
+    private void sendToServer(EventQueue.Action step) {
         if (broken) {
             return;
         }
         toServer.add(step);
-        lastToServer = Math.max(lastToServer, channel.timeline().now() + wireDelay());
-        channel.timeline().at(lastToServer, () -> {
+        lastToServer = Math.max(lastToServer, channel.eventQueue().now() + wireDelay());
+        channel.eventQueue().at(lastToServer, () -> {
             if (server != null) {
                 channel.target().soon(life, 0, this::next);
             }
@@ -179,13 +179,13 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    private void back(Part part) {
-        if (broken || over) {
+    private void sendToClient(Part part) {
+        if (broken || ended) {
             return;
         }
         toClient.add(part);
-        lastToClient = Math.max(lastToClient, channel.timeline().now() + wireDelay());
-        channel.timeline().at(lastToClient, () -> {
+        lastToClient = Math.max(lastToClient, channel.eventQueue().now() + wireDelay());
+        channel.eventQueue().at(lastToClient, () -> {
             var first = toClient.poll();
             if (first != null) {
                 arrived.add(first);
@@ -199,14 +199,14 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
             return;
         }
         delivering = true;
-        while (!over && !arrived.isEmpty() && (wanted > 0 || !(arrived.peek() instanceof Part.Message))) {
+        while (!ended && !arrived.isEmpty() && (wanted > 0 || !(arrived.peek() instanceof Part.Message))) {
             switch (arrived.remove()) {
                 case Part.Headers(var headers) -> requireListener().onHeaders(headers);
-                case Part.Message(var bytes) -> take(bytes);
+                case Part.Message(var bytes) -> deliverMessage(bytes);
                 case Part.Close(var status, var trailers) -> {
-                    over = true;
-                    channel.told(channel.name(), "ends:", what(), String.valueOf(status.getCode()), text(status));
-                    tellEnd(status, trailers);
+                    ended = true;
+                    channel.trace(channel.name(), "ends:", what(), String.valueOf(status.getCode()), text(status));
+                    notifyClosed(status, trailers);
                 }
             }
         }
@@ -217,19 +217,19 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         return Objects.requireNonNullElse(status.getDescription(), "");
     }
 
-    private void take(byte[] bytes) {
+    private void deliverMessage(byte[] bytes) {
         wanted--;
         var message = method.parseResponse(new ByteArrayInputStream(bytes));
-        channel.told(channel.name(), "answers:", what(), new SimMarshalling.TracedMessage(message, bytes));
-        boolean full = untaken >= window;
-        untaken -= bytes.length;
-        if (full && untaken < window && !broken && server != null) {
+        channel.trace(channel.name(), "answers:", what(), new SimMarshalling.TracedMessage(message, bytes));
+        boolean full = unreadBytes >= window;
+        unreadBytes -= bytes.length;
+        if (full && unreadBytes < window && !broken && server != null) {
             channel.target().soon(life, wireDelay(), () -> requireServer().ready());
         }
         requireListener().onMessage(message);
     }
 
-    private void tellEnd(Status status, Metadata trailers) {
+    private void notifyClosed(Status status, Metadata trailers) {
         channel.ended(this);
         if (server != null && !broken) {
             later(wireDelay(), () -> requireServer().ended());
@@ -256,23 +256,23 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
                             channel.random().nextInt(5_000) * EventQueue.MILLISECOND,
                             () -> requireServer().cancelled());
         }
-        channel.timeline().in(clientNotices, () -> {
-            if (!over) {
-                over = true;
-                channel.told(channel.name(), "is lost to", what());
-                tellEnd(Status.UNAVAILABLE.withDescription("the connection is lost"), new Metadata());
+        channel.eventQueue().in(clientNotices, () -> {
+            if (!ended) {
+                ended = true;
+                channel.trace(channel.name(), "is lost to", what());
+                notifyClosed(Status.UNAVAILABLE.withDescription("the connection is lost"), new Metadata());
             }
         });
     }
 
     // Server side
 
-    boolean hasRoom() {
-        return untaken < window && !broken;
+    boolean isWindowOpen() {
+        return unreadBytes < window && !broken;
     }
 
     /// Makes the call ready only when the client has read everything.
-    void takeEachFirst() {
+    void readyOnlyWhenDrained() {
         window = 1;
     }
 
@@ -284,20 +284,20 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     }
 
     void sent(Metadata headers) {
-        back(new Part.Headers(headers));
+        sendToClient(new Part.Headers(headers));
     }
 
     void sent(byte[] message) {
-        untaken += message.length;
-        back(new Part.Message(message));
+        unreadBytes += message.length;
+        sendToClient(new Part.Message(message));
     }
 
     void closed(Status status, Metadata trailers) {
-        back(new Part.Close(status, trailers));
+        sendToClient(new Part.Close(status, trailers));
     }
 
-    void asks(@Nullable String what) {
-        channel.target().asked(what);
+    void setCurrentMethod(@Nullable String what) {
+        channel.target().setCurrentMethod(what);
     }
 
     /// Schedules an action on the server's host.

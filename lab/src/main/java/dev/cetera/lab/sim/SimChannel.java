@@ -27,13 +27,13 @@ final class SimChannel extends Channel {
         int life();
 
         /// Sets the name of the method being invoked; null after the invocation.
-        void asked(@Nullable String method);
+        void setCurrentMethod(@Nullable String method);
 
         /// Schedules an action, which is dropped if the given incarnation has ended.
         void soon(int life, long delayNanos, EventQueue.Action what);
     }
 
-    private static final int USUAL_WINDOW_BYTES = 64 << 10;
+    private static final int DEFAULT_WINDOW_BYTES = 64 << 10;
 
     private final String name;
     private final Target target;
@@ -59,7 +59,7 @@ final class SimChannel extends Channel {
     @Override
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
         // Some clients read slowly, so that members encounter streams that are not ready.
-        int window = random.nextInt(4) == 0 ? 200 + random.nextInt(3_000) : USUAL_WINDOW_BYTES;
+        int window = random.nextInt(4) == 0 ? 200 + random.nextInt(3_000) : DEFAULT_WINDOW_BYTES;
         long slowness = random.nextInt(20) == 0 ? random.nextInt(300) * EventQueue.MILLISECOND : 0;
         return new SimCall<>(this, method, window, slowness);
     }
@@ -93,10 +93,10 @@ final class SimChannel extends Channel {
         breakAll(random.nextInt(4) == 0 ? 5_000 : 50);
     }
 
-    private void breakAll(int mostMillis) {
+    private void breakAll(int maxMillis) {
         for (var call : List.copyOf(calls)) {
             broken++;
-            call.breakOff((1 + random.nextInt(mostMillis)) * EventQueue.MILLISECOND);
+            call.breakOff((1 + random.nextInt(maxMillis)) * EventQueue.MILLISECOND);
         }
     }
 
@@ -120,7 +120,7 @@ final class SimChannel extends Channel {
         return target;
     }
 
-    EventQueue timeline() {
+    EventQueue eventQueue() {
         return eventQueue;
     }
 
@@ -144,7 +144,7 @@ final class SimChannel extends Channel {
         unsent += change;
     }
 
-    void told(Object... parts) {
+    void trace(Object... parts) {
         trace.add(parts);
     }
 

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 public final class SimCommand implements Callable<Integer> {
     private static final List<Integer> MIX = List.of(1, 3, 5);
-    private static final long USUAL_SEEDS = 1000;
+    private static final long DEFAULT_SEEDS = 1000;
 
     /// More seeds than any run can complete.
     private static final long ALL_SEEDS = 1L << 40;
@@ -62,7 +62,7 @@ public final class SimCommand implements Callable<Integer> {
             return 2;
         }
         long first = seed != null ? seed : ThreadLocalRandom.current().nextLong(ALL_SEEDS);
-        long count = seeds != null ? seeds : minutes != null ? ALL_SEEDS : USUAL_SEEDS;
+        long count = seeds != null ? seeds : minutes != null ? ALL_SEEDS : DEFAULT_SEEDS;
         boolean counted = count < ALL_SEEDS;
         System.out.println("seeds " + first + (counted ? " to " + (first + count - 1) : " and on"));
         var progress = SimProgress.start(counted ? "of " + count + " seeds" : "seeds", isTerminal());
@@ -79,7 +79,7 @@ public final class SimCommand implements Callable<Integer> {
         }
         var failure = result.failure();
         if (failure != null) {
-            keep(failure);
+            saveEvidence(failure);
         }
         if (stuck != null || failure != null) {
             return 1;
@@ -91,7 +91,7 @@ public final class SimCommand implements Callable<Integer> {
     }
 
     /// Reports a failure and saves as much evidence as the disk allows.
-    private void keep(SimulationFailure failure) {
+    private void saveEvidence(SimulationFailure failure) {
         System.err.println(failure.getMessage());
         var cause = failure.getCause();
         if (cause != null && !(cause instanceof AssertionError)) {

@@ -18,7 +18,7 @@ final class SimEndpoints implements Endpoints {
     private final Trace trace;
     private final Random random;
     private final Map<Host, SimChannel> channels = new LinkedHashMap<>();
-    private UnaryOperator<Channel> escort = UnaryOperator.identity();
+    private UnaryOperator<Channel> rootWrapper = UnaryOperator.identity();
 
     SimEndpoints(EventQueue eventQueue, Trace trace, Random random) {
         this.eventQueue = eventQueue;
@@ -31,12 +31,12 @@ final class SimEndpoints implements Endpoints {
     }
 
     /// Sets the wrapper that authenticates operators' channels as root.
-    void escort(UnaryOperator<Channel> how) {
-        escort = how;
+    void setRootWrapper(UnaryOperator<Channel> how) {
+        rootWrapper = how;
     }
 
     Channel asRoot(Host host) {
-        return escort.apply(to(host));
+        return rootWrapper.apply(to(host));
     }
 
     SimChannel to(Host host) {
@@ -47,9 +47,9 @@ final class SimEndpoints implements Endpoints {
     @Override
     public @Nullable Endpoint any(Random chance) {
         var candidates = new ArrayList<Host>();
-        boolean anybody = chance.nextInt(20) == 0;
+        boolean includeNonServing = chance.nextInt(20) == 0;
         for (var host : channels.keySet()) {
-            if (!host.isGone() && (anybody || host.services() != null)) {
+            if (!host.isGone() && (includeNonServing || host.services() != null)) {
                 candidates.add(host);
             }
         }

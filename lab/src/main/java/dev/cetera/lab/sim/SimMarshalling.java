@@ -22,7 +22,7 @@ final class SimMarshalling {
     /// A message in the trace. Its text is built lazily, and its hash is that of its bytes, so it is the same in
     /// every process.
     record TracedMessage(Object message, byte[] bytes) {
-        private static final int MOST_CHARACTERS = 400;
+        private static final int MAX_CHARACTERS = 400;
 
         @Override
         public int hashCode() {
@@ -39,7 +39,7 @@ final class SimMarshalling {
             var text = message instanceof Message known
                     ? TextFormat.printer().emittingSingleLine(true).printToString(known)
                     : bytes.length + " bytes";
-            return text.length() <= MOST_CHARACTERS ? text : text.substring(0, MOST_CHARACTERS) + "...";
+            return text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...";
         }
     }
 }

@@ -18,59 +18,60 @@ import org.jspecify.annotations.Nullable;
 /// Sends one member's requests to its peers. Requests and responses cross the simulated network like raft messages, and
 /// can be lost in the same way. Confined to the simulation thread.
 final class SimPeerClient implements PeerClient {
-    private static final long GIVES_UP = EventQueue.SECOND;
+    private static final long TIMEOUT = EventQueue.SECOND;
 
-    private final Host asking;
+    private final Host sender;
     private final int life;
     private final Network network;
 
-    SimPeerClient(Host asking, Network network) {
-        this.asking = asking;
-        this.life = asking.life();
+    SimPeerClient(Host sender, Network network) {
+        this.sender = sender;
+        this.life = sender.life();
         this.network = network;
     }
 
     /// Runs on the target host; the result it completes with is sent back.
     @FunctionalInterface
     private interface PeerRequest<T> {
-        void ask(Host asked, CompletableFuture<T> answer);
+        void send(Host peer, CompletableFuture<T> response);
     }
 
-    private <T> CompletableFuture<T> ask(String url, PeerRequest<T> peerRequest) {
-        if (!asking.isUp()) {
-            return askAtOnce(url, peerRequest);
+    private <T> CompletableFuture<T> send(String url, PeerRequest<T> peerRequest) {
+        if (!sender.isUp()) {
+            return sendSynchronously(url, peerRequest);
         }
         var result = new CompletableFuture<T>();
-        asking.soon(life, GIVES_UP, () -> result.completeExceptionally(new PeerException("no answer from " + url)));
-        var asked = network.at(url);
-        if (asked == null || !network.connects(asking, asked)) {
+        sender.soon(life, TIMEOUT, () -> result.completeExceptionally(new PeerException("no answer from " + url)));
+        var peer = network.at(url);
+        if (peer == null || !network.connects(sender, peer)) {
             return result;
         }
-        int target = asked.life();
-        asked.soon(target, network.delay(asking, asked), () -> {
-            var answer = new CompletableFuture<T>();
-            var _ = answer.whenComplete((value, failed) -> travel(asked, result, value, failed));
-            peerRequest.ask(asked, answer);
+        int target = peer.life();
+        peer.soon(target, network.delay(sender, peer), () -> {
+            var response = new CompletableFuture<T>();
+            var _ = response.whenComplete((value, failed) -> sendResponse(peer, result, value, failed));
+            peerRequest.send(peer, response);
         });
         return result;
     }
 
     /// Sends a request synchronously. A starting member blocks on the response, so no simulation time can pass.
-    private <T> CompletableFuture<T> askAtOnce(String url, PeerRequest<T> peerRequest) {
-        var asked = network.at(url);
-        if (asked == null || asked == asking || !network.connects(asking, asked)) {
+    private <T> CompletableFuture<T> sendSynchronously(String url, PeerRequest<T> peerRequest) {
+        var peer = network.at(url);
+        if (peer == null || peer == sender || !network.connects(sender, peer)) {
             return CompletableFuture.failedFuture(new PeerException("no answer from " + url));
         }
-        var answer = new CompletableFuture<T>();
-        peerRequest.ask(asked, answer);
-        return answer;
+        var response = new CompletableFuture<T>();
+        peerRequest.send(peer, response);
+        return response;
     }
 
-    private <T> void travel(Host asked, CompletableFuture<T> result, @Nullable T value, @Nullable Throwable failed) {
-        if (!network.connects(asked, asking)) {
+    private <T> void sendResponse(
+            Host peer, CompletableFuture<T> result, @Nullable T value, @Nullable Throwable failed) {
+        if (!network.connects(peer, sender)) {
             return;
         }
-        asking.soon(life, network.delay(asked, asking), () -> {
+        sender.soon(life, network.delay(peer, sender), () -> {
             if (failed != null) {
                 result.completeExceptionally(failed);
             } else {
@@ -81,29 +82,30 @@ final class SimPeerClient implements PeerClient {
 
     @Override
     public CompletableFuture<Versions> versions(Member member) {
-        return ask(member.peerUrls().getFirst(), (asked, answer) -> {
+        return send(member.peerUrls().getFirst(), (peer, response) -> {
             // Omit the program name, so that members propose plaintext passwords, as the reference log expects.
-            var own = asked.engine().versions();
-            answer.complete(new Versions(own.server(), own.cluster(), "", own.newest(), own.ready(), own.peersEtcd()));
+            var own = peer.engine().versions();
+            response.complete(
+                    new Versions(own.server(), own.cluster(), "", own.newest(), own.ready(), own.peersEtcd()));
         });
     }
 
     @Override
     public CompletableFuture<ClusterView> members(String peerUrl) {
-        return ask(
+        return send(
                 peerUrl,
-                (asked, answer) -> answer.complete(new ClusterView(
-                        asked.engine().clusterId(), asked.engine().membership().members())));
+                (peer, response) -> response.complete(new ClusterView(
+                        peer.engine().clusterId(), peer.engine().membership().members())));
     }
 
     @Override
     public CompletableFuture<Long> renew(Member leader, long lease) {
-        return ask(
+        return send(
                 leader.peerUrls().getFirst(),
-                (asked, answer) -> asked.engine().renewAsPrimary(lease, to(answer, answer::complete)));
+                (peer, response) -> peer.engine().renewAsPrimary(lease, to(response, response::complete)));
     }
 
-    private static <T, R> Callback<T> to(CompletableFuture<R> answer, Consumer<T> whenDone) {
+    private static <T, R> Callback<T> to(CompletableFuture<R> response, Consumer<T> whenDone) {
         return new Callback<>() {
             @Override
             public void done(T value) {
@@ -112,48 +114,48 @@ final class SimPeerClient implements PeerClient {
 
             @Override
             public void refused(Refusal why) {
-                answer.completeExceptionally(new PeerException(why.text()));
+                response.completeExceptionally(new PeerException(why.text()));
             }
         };
     }
 
     @Override
     public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request) {
-        return ask(
+        return send(
                 leader.peerUrls().getFirst(),
-                (asked, answer) -> asked.engine()
+                (peer, response) -> peer.engine()
                         .caughtUp(to(
-                                answer,
-                                _ -> answer.complete(
-                                        asked.engine().leaseRouter().timeToLiveHere(request)))));
+                                response,
+                                _ -> response.complete(
+                                        peer.engine().leaseRouter().timeToLiveHere(request)))));
     }
 
     @Override
     public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
-        return ask(
+        return send(
                 leader.peerUrls().getFirst(),
-                (asked, answer) -> asked.desk().promoteAsLeader(learner, token, new Callback<>() {
+                (peer, response) -> peer.desk().promoteAsLeader(learner, token, new Callback<>() {
                     @Override
                     public void done(List<Member> members) {
-                        answer.complete(members);
+                        response.complete(members);
                     }
 
                     @Override
                     public void refused(Refusal why) {
-                        answer.completeExceptionally(new PeerException(why.text(), why));
+                        response.completeExceptionally(new PeerException(why.text(), why));
                     }
                 }));
     }
 
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
-        return ask(member.peerUrls().getFirst(), (asked, answer) -> {
-            var localNode = asked.desk();
-            localNode.hashKv(revision, to(answer, hash -> {
+        return send(member.peerUrls().getFirst(), (peer, response) -> {
+            var localNode = peer.desk();
+            localNode.hashKv(revision, to(response, hash -> {
                 var now = ResponseHeader.newBuilder().setRevision(localNode.revision());
-                answer.complete(hash.toBuilder()
+                response.complete(hash.toBuilder()
                         .setHeader(now)
-                        .setHash(asked.told(hash.getHash()))
+                        .setHash(peer.reportedHash(hash.getHash()))
                         .build());
             }));
         });
@@ -161,15 +163,15 @@ final class SimPeerClient implements PeerClient {
 
     @Override
     public CompletableFuture<Progress> progress(Member member) {
-        return ask(member.peerUrls().getFirst(), (asked, answer) -> {
-            if (asked.engine().memberId() != member.id()) {
+        return send(member.peerUrls().getFirst(), (peer, response) -> {
+            if (peer.engine().memberId() != member.id()) {
                 return;
             }
             // As in etcd's metrics, the index and the revisions are sampled at different times, in either order.
-            var first = asked.engine().progress();
-            asked.soon(asked.life(), network.delay(asked, asking), () -> {
-                var second = asked.engine().progress();
-                answer.complete(
+            var first = peer.engine().progress();
+            peer.soon(peer.life(), network.delay(peer, sender), () -> {
+                var second = peer.engine().progress();
+                response.complete(
                         first.index() % 2 == 0
                                 ? new Progress(second.index(), first.revision(), first.authRevision())
                                 : new Progress(first.index(), second.revision(), second.authRevision()));

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     private final SimCall<?, ?> client;
     private final MethodDescriptor<Q, A> method;
-    private final SimStreamWriter outflow;
+    private final SimStreamWriter streamWriter;
     private final Attributes attributes;
     private final ArrayDeque<byte[]> arrived = new ArrayDeque<>();
     private @Nullable Listener<Q> listener;
@@ -31,11 +31,13 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     private SimServerCall(SimCall<?, ?> client, MethodDescriptor<Q, A> method) {
         this.client = client;
         this.method = method;
-        this.outflow = new SimStreamWriter(client, this);
+        this.streamWriter = new SimStreamWriter(client, this);
         // Half of the calls lack a direct connection, as in-process calls do.
         this.attributes = client.channel().random().nextBoolean()
                 ? Attributes.EMPTY
-                : Attributes.newBuilder().set(ChunkedResponseSink.KEY, outflow).build();
+                : Attributes.newBuilder()
+                        .set(ChunkedResponseSink.KEY, streamWriter)
+                        .build();
     }
 
     /// Starts the call on the service that implements the method.
@@ -67,7 +69,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         if (!cancelled) {
             cancelled = true;
             requireListener().onCancel();
-            outflow.cancelled();
+            streamWriter.cancelled();
         }
     }
 
@@ -82,8 +84,8 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     /// Called when the flow-control window reopens.
     void ready() {
-        if (outflow.isInUse()) {
-            outflow.goOn();
+        if (streamWriter.isInUse()) {
+            streamWriter.resume();
         } else if (!cancelled && !closed && isReady()) {
             requireListener().onReady();
         }
@@ -105,9 +107,9 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         }
         if (halfClosed && arrived.isEmpty() && !cancelled) {
             halfClosed = false;
-            client.asks(method.getBareMethodName());
+            client.setCurrentMethod(method.getBareMethodName());
             requireListener().onHalfClose();
-            client.asks(null);
+            client.setCurrentMethod(null);
         }
         delivering = false;
     }
@@ -124,7 +126,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void sendHeaders(Metadata headers) {
-        SimThread.here();
+        SimThread.yieldPoint();
         require(!headersSent, "headers are sent twice");
         require(!closed, "headers are sent after the end");
         headersSent = true;
@@ -133,18 +135,18 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void sendMessage(A message) {
-        SimThread.here();
+        SimThread.yieldPoint();
         requireOpen();
         client.sent(SimMarshalling.bytes(method.streamResponse(message)));
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-        SimThread.here();
+        SimThread.yieldPoint();
         require(!closed, "it is closed twice");
         closed = true;
         if (!cancelled) {
-            outflow.clear();
+            streamWriter.clear();
             client.closed(status, trailers);
         }
     }
@@ -172,18 +174,18 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     @Override
     public void setOnReadyThreshold(int bytes) {
         if (bytes == 1) {
-            client.takeEachFirst();
+            client.readyOnlyWhenDrained();
         }
     }
 
     @Override
     public boolean isReady() {
-        return !closed && !cancelled && client.hasRoom();
+        return !closed && !cancelled && client.isWindowOpen();
     }
 
     @Override
     public boolean isCancelled() {
-        SimThread.here();
+        SimThread.yieldPoint();
         return cancelled;
     }
 

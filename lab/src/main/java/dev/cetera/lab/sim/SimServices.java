@@ -51,7 +51,7 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
                     executors.run(task);
                 },
                 why -> {
-                    SimThread.here(); // pending requests fail now
+                    SimThread.yieldPoint(); // pending requests fail now
                     engine.fail(why);
                 });
         var localNode = new LocalNode(engine, executor);

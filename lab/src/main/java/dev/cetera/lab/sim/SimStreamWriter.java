@@ -19,14 +19,14 @@ final class SimStreamWriter implements DirectConnection {
     private static final int STREAM = 1;
 
     /// The maximum chunk size of a large response, scaled down like all simulated limits.
-    private static final int MOST_PIECE_BYTES = 4_000;
+    private static final int MAX_CHUNK_BYTES = 4_000;
 
     /// One in this many large responses goes to a client that pauses, either at the start or after a few small chunks.
-    private static final int ONCE_SLOW = 10;
+    private static final int SLOW_CLIENT_ONE_IN = 10;
 
-    private static final int SMALL_PIECE_BYTES = 100;
+    private static final int SMALL_CHUNK_BYTES = 100;
 
-    private static final long SLOWEST = 2 * EventQueue.SECOND;
+    private static final long MAX_PAUSE = 2 * EventQueue.SECOND;
 
     /// The gRPC status of a stream that is reset for using too many resources.
     private static final Status CUT_OFF = Status.RESOURCE_EXHAUSTED.withDescription("Bandwidth exhausted");
@@ -39,9 +39,9 @@ final class SimStreamWriter implements DirectConnection {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
     /// The writes that wait for the flow-control window, in order.
-    private final ArrayDeque<Runnable> leaving = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> pendingWrites = new ArrayDeque<>();
 
-    private @Nullable Pieces answer;
+    private @Nullable Pieces response;
     private boolean inUse;
 
     SimStreamWriter(SimCall<?, ?> client, SimServerCall<?, ?> call) {
@@ -52,7 +52,7 @@ final class SimStreamWriter implements DirectConnection {
 
     /// Runs a task on the event loop. A real one is another thread, which often finishes before the caller continues.
     private void onLoop(Runnable task) {
-        SimThread.here();
+        SimThread.yieldPoint();
         if (tasks.isEmpty() && random.nextInt(4) != 0) {
             task.run();
         } else {
@@ -78,24 +78,24 @@ final class SimStreamWriter implements DirectConnection {
     }
 
     /// Flushes all waiting writes if the window is open. gRPC does not hold back queued messages either.
-    void goOn() {
-        if (client.hasRoom()) {
+    void resume() {
+        if (client.isWindowOpen()) {
             clear();
         }
     }
 
     /// Flushes all waiting writes, regardless of the window.
     void clear() {
-        while (!leaving.isEmpty()) {
-            leaving.remove().run();
+        while (!pendingWrites.isEmpty()) {
+            pendingWrites.remove().run();
         }
     }
 
     /// Releases pending output after the client has disconnected and the service has been notified.
     void cancelled() {
         clear();
-        if (answer != null) {
-            answer.drop();
+        if (response != null) {
+            response.drop();
         }
     }
 
@@ -117,13 +117,13 @@ final class SimStreamWriter implements DirectConnection {
             requireOpen(stream);
             inUse = true;
             for (byte[] message : split(messages)) {
-                leaving.add(() -> client.sent(message));
+                pendingWrites.add(() -> client.sent(message));
             }
-            leaving.add(gone);
+            pendingWrites.add(gone);
             if (call.isCancelled()) {
                 clear();
             } else {
-                goOn();
+                resume();
             }
         });
     }
@@ -167,18 +167,18 @@ final class SimStreamWriter implements DirectConnection {
         onLoop(() -> {
             requireOpen(stream);
             var pieces = new Pieces(size, source);
-            answer = pieces;
+            response = pieces;
             if (call.isCancelled()) {
                 pieces.drop();
             } else {
-                client.later(0, pieces::goOn);
+                client.later(0, pieces::resume);
             }
         });
     }
 
     @Override
     public void unsent(int change) {
-        SimThread.here();
+        SimThread.yieldPoint();
         client.unsent(change);
     }
 
@@ -192,10 +192,10 @@ final class SimStreamWriter implements DirectConnection {
     private final class Pieces implements ChunkConsumer {
         private final int size;
         private final Source source;
-        private final ByteArrayOutputStream there = new ByteArrayOutputStream();
+        private final ByteArrayOutputStream received = new ByteArrayOutputStream();
 
         /// The number of chunks that the client reads before it pauses; negative if it does not pause.
-        private int untilRest = random.nextInt(ONCE_SLOW) == 0 ? random.nextInt(3) : -1;
+        private int chunksUntilPause = random.nextInt(SLOW_CLIENT_ONE_IN) == 0 ? random.nextInt(3) : -1;
 
         private boolean over;
 
@@ -204,14 +204,14 @@ final class SimStreamWriter implements DirectConnection {
             this.source = source;
         }
 
-        void goOn() {
+        void resume() {
             if (over) {
                 return;
             }
-            if (untilRest-- == 0) {
-                client.later(random.nextLong(SLOWEST), this::goOn);
+            if (chunksUntilPause-- == 0) {
+                client.later(random.nextLong(MAX_PAUSE), this::resume);
             } else {
-                source.next(1 + random.nextInt(untilRest < 0 ? MOST_PIECE_BYTES : SMALL_PIECE_BYTES), this);
+                source.next(1 + random.nextInt(chunksUntilPause < 0 ? MAX_CHUNK_BYTES : SMALL_CHUNK_BYTES), this);
             }
         }
 
@@ -225,16 +225,16 @@ final class SimStreamWriter implements DirectConnection {
         }
 
         private void add(byte[] piece, int length, boolean last) {
-            there.write(piece, 0, length);
+            received.write(piece, 0, length);
             require(
-                    length > 0 && there.size() <= size && last == (there.size() == size),
+                    length > 0 && received.size() <= size && last == (received.size() == size),
                     "a message is not as long as was said");
             if (last) {
                 over = true;
-                client.sent(there.toByteArray());
+                client.sent(received.toByteArray());
                 source.sent();
             } else {
-                goOn();
+                resume();
             }
         }
 

@@ -19,7 +19,7 @@ final class SimThread {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /// The interval at which the worker polls whether the simulation thread is blocked on a lock.
-    private static final long LOOK_NANOS = 20_000;
+    private static final long POLL_NANOS = 20_000;
 
     private static final class Worker extends Thread {
         private final SimThread simThread;
@@ -42,7 +42,7 @@ final class SimThread {
     private boolean begun;
 
     /// Whether the worker is running out of turn to release a lock. Confined to the worker.
-    private boolean ahead;
+    private boolean outOfTurn;
 
     /// How often the simulation thread waited for a lock that the worker held.
     private int waits;
@@ -65,7 +65,7 @@ final class SimThread {
     }
 
     /// Marks a yield point before a visible effect. A worker thread waits here for its turn; other threads continue.
-    static void here() {
+    static void yieldPoint() {
         if (Thread.currentThread() instanceof Worker worker) {
             worker.simThread.pause();
         }
@@ -73,12 +73,12 @@ final class SimThread {
 
     private void pause() {
         // A worker that runs out of turn has no turn to give back, and its next turn may already have begun.
-        if (working && !ahead) {
+        if (working && !outOfTurn) {
             working = false;
             LockSupport.unpark(simulation);
         }
-        ahead = awaitTurn();
-        if (ahead) {
+        outOfTurn = awaitTurn();
+        if (outOfTurn) {
             waits++;
         }
     }
@@ -88,7 +88,7 @@ final class SimThread {
     /// @return true if the worker must run out of turn because the simulation thread is blocked on its lock
     private boolean awaitTurn() {
         while (!working) {
-            LockSupport.parkNanos(this, LOOK_NANOS);
+            LockSupport.parkNanos(this, POLL_NANOS);
             if (!working && mayWait() && waitsForUs()) {
                 return true;
             }

@@ -123,7 +123,7 @@ public final class Simulation {
         }
         int lives = 2 + random.nextInt(4);
         for (int life = 0; life < lives; life++) {
-            live();
+            runUntilStopped();
         }
         var member = restart();
         finish(member);
@@ -132,7 +132,7 @@ public final class Simulation {
     }
 
     /// Runs the member from one start to a stop of any kind.
-    private void live() throws Exception {
+    private void runUntilStopped() throws Exception {
         var fault = random.nextInt(3) == 0 ? null : randomFault();
         try {
             if (fault != null) {

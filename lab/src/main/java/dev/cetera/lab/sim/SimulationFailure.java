@@ -19,13 +19,13 @@ public final class SimulationFailure extends AssertionError {
 
     private final long seed;
     private final int members;
-    private final transient Consumer<Trace.Reader> again;
+    private final transient Consumer<Trace.Reader> rerun;
     private final transient Artifacts artifacts;
 
     /// Creates a failure.
     ///
-    /// @param again reruns the seed
-    SimulationFailure(long seed, int members, Consumer<Trace.Reader> again, Throwable cause, Artifacts artifacts) {
+    /// @param rerun reruns the seed
+    SimulationFailure(long seed, int members, Consumer<Trace.Reader> rerun, Throwable cause, Artifacts artifacts) {
         super(
                 "seed " + seed + ", " + members + " members: "
                         + (cause instanceof AssertionError ? cause.getMessage() : cause.toString())
@@ -33,16 +33,16 @@ public final class SimulationFailure extends AssertionError {
                 cause);
         this.seed = seed;
         this.members = members;
-        this.again = again;
+        this.rerun = rerun;
         this.artifacts = artifacts;
     }
 
     /// Creates the failure of a storage simulation. It has no trace, so the number of disk operations shows whether
     /// a replay matches.
-    static SimulationFailure alone(long seed, Runnable again, Throwable cause, FakeDisk disk) {
+    static SimulationFailure alone(long seed, Runnable rerun, Throwable cause, FakeDisk disk) {
         var nothing = new History(List.of(), List.of(), false, 1);
         var artifacts = new Artifacts("(there is no trace)\n", nothing, Map.of("alone", disk), disk.operations());
-        return new SimulationFailure(seed, 1, _ -> again.run(), cause, artifacts);
+        return new SimulationFailure(seed, 1, _ -> rerun.run(), cause, artifacts);
     }
 
     static String replay(long seed, int members) {
@@ -54,7 +54,7 @@ public final class SimulationFailure extends AssertionError {
     /// @param reader receives the full trace
     boolean recurs(Trace.Reader reader) {
         try {
-            again.accept(reader);
+            rerun.accept(reader);
             return false;
         } catch (SimulationFailure other) {
             return other.artifacts.traceHash() == artifacts.traceHash();

@@ -15,7 +15,7 @@ import java.util.List;
 record StepDisk(Disk disk) implements Disk {
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {
-        SimThread.here();
+        SimThread.yieldPoint();
         return new StepFile(disk.open(path, mode));
     }
 
@@ -41,25 +41,25 @@ record StepDisk(Disk disk) implements Disk {
 
     @Override
     public void createDirectories(Path directory) throws IOException {
-        SimThread.here();
+        SimThread.yieldPoint();
         disk.createDirectories(directory);
     }
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        SimThread.here();
+        SimThread.yieldPoint();
         disk.rename(from, to);
     }
 
     @Override
     public void delete(Path path) throws IOException {
-        SimThread.here();
+        SimThread.yieldPoint();
         disk.delete(path);
     }
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        SimThread.here();
+        SimThread.yieldPoint();
         disk.syncDirectory(directory);
     }
 
@@ -81,25 +81,25 @@ record StepDisk(Disk disk) implements Disk {
 
         @Override
         public void write(ByteBuffer src, long position) throws IOException {
-            SimThread.here();
+            SimThread.yieldPoint();
             file.write(src, position);
         }
 
         @Override
         public void truncate(long size) throws IOException {
-            SimThread.here();
+            SimThread.yieldPoint();
             file.truncate(size);
         }
 
         @Override
         public void allocate(long size) throws IOException {
-            SimThread.here();
+            SimThread.yieldPoint();
             file.allocate(size);
         }
 
         @Override
         public void sync() throws IOException {
-            SimThread.here();
+            SimThread.yieldPoint();
             file.sync();
         }
 

@@ -17,7 +17,7 @@ final class Trace {
         void read(Object line);
     }
 
-    private static final int SHOWN = 4_000;
+    private static final int MAX_LINES = 4_000;
 
     private record Line(long nanos, Object[] parts) {
         @Override
@@ -44,17 +44,17 @@ final class Trace {
     ///
     /// @param parts immutable values with the same text and hash in every run; they are formatted only when shown
     void add(Object... parts) {
-        if (lines.size() == SHOWN) {
+        if (lines.size() == MAX_LINES) {
             lines.remove();
         }
         var line = new Line(eventQueue.now(), parts);
         lines.add(line);
         reader.read(line);
-        addUnseen(parts);
+        addToHash(parts);
     }
 
     /// Adds an event to the hash only, because its lines would drown out the rest.
-    void addUnseen(Object... parts) {
+    void addToHash(Object... parts) {
         fold(eventQueue.now());
         for (var part : parts) {
             fold(part.hashCode());

@@ -86,7 +86,7 @@ final class V2Checker {
     ///
     /// @param before the value of [#acknowledged] when the request was sent
     void wrote(Request request, V2Outcome outcome, long before) {
-        var shown = request.getMethod() + " " + request.getPath() + " " + request.getVal() + " -> " + outcome;
+        var description = request.getMethod() + " " + request.getPath() + " " + request.getVal() + " -> " + outcome;
         switch (outcome) {
             case V2Outcome.Done(var event) ->
                 expect(event.index(), before + 1, () -> {
@@ -96,12 +96,15 @@ final class V2Checker {
                                     && seen.node().key().equals(request.getPath())
                                     && request.getVal()
                                             .equals(Objects.toString(seen.node().value(), "")),
-                            "the watch did not see " + shown);
-                    require(!mustFail(request, event.index() - 1), "a condition was ignored: " + shown);
+                            "the watch did not see " + description);
+                    require(!mustFail(request, event.index() - 1), "a condition was ignored: " + description);
                 });
             case V2Outcome.Refused(var why) ->
-                expect(why.index(), before, () -> require(mayFail(request, why.index()), "no reason for " + shown));
-            default -> require(false, "no response for " + shown);
+                expect(
+                        why.index(),
+                        before,
+                        () -> require(mayFail(request, why.index()), "no reason for " + description));
+            default -> require(false, "no response for " + description);
         }
     }
 
@@ -119,8 +122,8 @@ final class V2Checker {
                 : mustFail(request, index);
     }
 
-    private void expect(long index, long least, Runnable check) {
-        require(index >= least, "a response has index " + index + " after " + least + " was due");
+    private void expect(long index, long minIndex, Runnable check) {
+        require(index >= minIndex, "a response has index " + index + " after " + minIndex + " was due");
         acknowledged = Math.max(acknowledged, index);
         pending.add(new Pending(index, check));
     }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// checks the responses against the watched events. Confined to the simulation thread.
 final class V2Clients {
     private static final int PAUSE_MILLIS = 600;
-    private static final int MOST_AT_ONCE = 3;
-    private static final int MOST_TTL_MILLIS = 3_000;
+    private static final int MAX_CONCURRENT = 3;
+    private static final int MAX_TTL_MILLIS = 3_000;
     private static final int DIRECTORIES = 3;
     private static final int FILES = 4;
 
@@ -47,7 +47,7 @@ final class V2Clients {
     /// Sends requests at random intervals.
     ///
     /// @param end the simulation time at which to stop
-    void askUntil(long end) {
+    void sendUntil(long end) {
         eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
             if (eventQueue.now() >= end) {
                 return;
@@ -55,12 +55,12 @@ final class V2Clients {
             var serving = hosts.stream().filter(V2Clients::serves).toList();
             if (!serving.isEmpty()) {
                 follow(serving.get(random.nextInt(serving.size())));
-                for (int i = random.nextInt(MOST_AT_ONCE); i >= 0; i--) {
+                for (int i = random.nextInt(MAX_CONCURRENT); i >= 0; i--) {
                     var host = serving.get(random.nextInt(serving.size()));
-                    host.soon(host.life(), 0, () -> ask(host));
+                    host.soon(host.life(), 0, () -> sendRequest(host));
                 }
             }
-            askUntil(end);
+            sendUntil(end);
         });
     }
 
@@ -117,7 +117,7 @@ final class V2Clients {
         }
     }
 
-    private void ask(Host host) {
+    private void sendRequest(Host host) {
         long acknowledged = checker.acknowledged();
         if (random.nextInt(5) == 0) {
             host.desk().linearize(ifDone(_ -> {
@@ -136,7 +136,7 @@ final class V2Clients {
         var file = directory + "/" + random.nextInt(FILES);
         var put = V2Store.request(0, "PUT").setPath(file).setVal("v" + ++values);
         if (random.nextInt(4) != 0) {
-            put.setExpiration(host.clock.unixNanos() + random.nextInt(MOST_TTL_MILLIS) * EventQueue.MILLISECOND);
+            put.setExpiration(host.clock.unixNanos() + random.nextInt(MAX_TTL_MILLIS) * EventQueue.MILLISECOND);
         }
         return switch (random.nextInt(6)) {
             case 0 -> V2Store.request(0, "DELETE").setPath(directory).setRecursive(true);
@@ -160,7 +160,7 @@ final class V2Clients {
     }
 
     /// Delivers a request to the leader as if another member had forwarded it.
-    static void passOn(Host leader, Request request) {
+    static void forwardTo(Host leader, Request request) {
         var payload = new Message.Payload(EntryType.NORMAL, request.toByteArray());
         var _ = leader.engine().receive(new Message.Propose(leader.memberId(), leader.memberId(), List.of(payload)));
     }

@@ -26,18 +26,18 @@ final class WatchAuthProbes {
     private static final int PAUSE_MILLIS = 1_000;
 
     /// Each second, a probe ends with a chance of one in this many.
-    private static final int PATIENCE = 15;
+    private static final int CANCEL_ONE_IN = 15;
 
     /// The deadline for closing streams that require a leader. A member checks for a leader once per election
     /// timeout and closes them at the third miss. A slow client link may add a second.
-    private static final long SENT_AWAY_WITHIN =
+    private static final long CLOSED_WITHIN =
             (4L * Host.ELECTION_TICKS * Host.TICK_MILLIS + 2_000) * EventQueue.MILLISECOND;
 
     /// The deadline for keep-alive streams, which are notified sooner: at the first tick after three election timeouts.
-    private static final long TOLD_WITHIN = 4L * Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND;
+    private static final long NOTIFIED_WITHIN = 4L * Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
     /// The allowed delay of a progress notification, for a slow clock, a few loop steps and a slow client.
-    private static final long LATE = 1_500 * EventQueue.MILLISECOND;
+    private static final long PROGRESS_SLACK = 1_500 * EventQueue.MILLISECOND;
 
     private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
@@ -94,38 +94,38 @@ final class WatchAuthProbes {
     }
 
     /// Tracks whether a member has a leader, after one of its steps.
-    void look(Host host) {
+    void inspect(Host host) {
         if (host.engine().status().leader() != 0) {
             if (leaderless.remove(host) != null) {
                 ledSince.put(host, eventQueue.now());
             }
         } else if (leaderless.putIfAbsent(host, eventQueue.now()) == null) {
-            awaitNews(host);
+            awaitNoLeaderNotification(host);
         }
     }
 
     /// Registers for the no-leader notification, as a keep-alive stream does, and checks that it arrives in time.
-    private void awaitNews(Host host) {
+    private void awaitNoLeaderNotification(Host host) {
         int life = host.life();
         long since = eventQueue.now();
         var told = new AtomicBoolean();
-        Runnable news = () -> told.set(true);
-        host.desk().whenLeaderless(news);
-        eventQueue.in(TOLD_WITHIN, () -> {
+        Runnable listener = () -> told.set(true);
+        host.desk().whenLeaderless(listener);
+        eventQueue.in(NOTIFIED_WITHIN, () -> {
             if (host.life() == life) {
-                host.desk().notWhenLeaderless(news);
+                host.desk().notWhenLeaderless(listener);
             }
             boolean hadLeader = leaderless.getOrDefault(host, eventQueue.now()) != since;
-            boolean hasAnExcuse = host.life() != life || host.awakeSince() > since;
+            boolean wasInterrupted = host.life() != life || host.awakeSince() > since;
             ReferenceLog.check(
-                    told.get() || hadLeader || hasAnExcuse,
+                    told.get() || hadLeader || wasInterrupted,
                     () -> host + " does not tell those who renew leases that it has no leader");
         });
     }
 
     /// Opens a watch with `progress_notify` on every member. Call only on an idle cluster, because an unsynced
     /// watcher gets no progress notifications.
-    void watchNothing() {
+    void openIdleWatches() {
         for (var host : hosts) {
             if (host.services() != null) {
                 new IdleWatcher(host).watch();
@@ -150,17 +150,17 @@ final class WatchAuthProbes {
         }
 
         void watch() {
-            var way = simEndpoints.to(host);
-            int broken = way.broken();
-            var call = way.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+            var channel = simEndpoints.to(host);
+            int broken = channel.broken();
+            var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
             call.start(this, new Metadata());
             call.request(Integer.MAX_VALUE);
             call.sendMessage(creation(
                     WatchCreateRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setProgressNotify(true)));
             eventQueue.in(
-                    progressNanos + LATE,
+                    progressNanos + PROGRESS_SLACK,
                     () -> ReferenceLog.check(
-                            told || way.broken() != broken,
+                            told || channel.broken() != broken,
                             () -> host + " does not say how far it is to those who watch in vain"));
         }
 
@@ -173,7 +173,7 @@ final class WatchAuthProbes {
     private final class ProbeWatcher extends ClientCall.Listener<WatchResponse> {
         private final Host host;
         private final int life;
-        private final SimChannel way;
+        private final SimChannel channel;
 
         /// The channel's count of broken calls when this call began.
         private final int broken;
@@ -197,9 +197,9 @@ final class WatchAuthProbes {
         ProbeWatcher(Host host) {
             this.host = host;
             this.life = host.life();
-            this.way = simEndpoints.to(host);
-            this.broken = way.broken();
-            this.call = way.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+            this.channel = simEndpoints.to(host);
+            this.broken = channel.broken();
+            this.call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         }
 
         void watch() {
@@ -216,7 +216,7 @@ final class WatchAuthProbes {
             call.request(Integer.MAX_VALUE);
             call.sendMessage(
                     creation(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(end)));
-            stay();
+            scheduleCheck();
         }
 
         /// Picks a range that is granted to some role, often one of this user's.
@@ -231,7 +231,7 @@ final class WatchAuthProbes {
             }
         }
 
-        private void stay() {
+        private void scheduleCheck() {
             eventQueue.in(EventQueue.SECOND, () -> {
                 if (closed) {
                     return;
@@ -239,10 +239,10 @@ final class WatchAuthProbes {
                 requireLeader();
                 requireEnd();
                 boolean waits = leaderless.containsKey(host) && host.life() == life;
-                if (over || (!waits && random.nextInt(PATIENCE) == 0)) {
+                if (over || (!waits && random.nextInt(CANCEL_ONE_IN) == 0)) {
                     call.cancel("seen enough", null);
                 } else {
-                    stay();
+                    scheduleCheck();
                 }
             });
         }
@@ -251,18 +251,18 @@ final class WatchAuthProbes {
             // The error is queued behind any events that wait for a slow client.
             long since = Math.max(leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.awakeSince()));
             ReferenceLog.check(
-                    !isHeard() || eventQueue.now() - since < SENT_AWAY_WITHIN,
+                    !isConnected() || eventQueue.now() - since < CLOSED_WITHIN,
                     () -> host + " keeps clients who need a leader, and has been without a leader for long");
         }
 
-        private boolean isHeard() {
-            return host.life() == life && way.broken() == broken;
+        private boolean isConnected() {
+            return host.life() == life && channel.broken() == broken;
         }
 
         /// Checks that a watch without permission is canceled. A member rechecks all watches when permissions
         /// change, within the same deadline as for a lost leader.
         private void requireEnd() {
-            if (!watches || !isHeard()) {
+            if (!watches || !isConnected()) {
                 return;
             }
             var caller = user.isEmpty() ? new Caller.Anonymous() : new Caller.User(user);
@@ -270,7 +270,7 @@ final class WatchAuthProbes {
             deniedSince = may ? Long.MAX_VALUE : Math.min(deniedSince, eventQueue.now());
             long since = Math.max(deniedSince, Math.max(told, host.awakeSince()));
             ReferenceLog.check(
-                    eventQueue.now() - since < SENT_AWAY_WITHIN,
+                    eventQueue.now() - since < CLOSED_WITHIN,
                     () -> host + " does not tell '" + user + "' that he may not watch any more");
         }
 

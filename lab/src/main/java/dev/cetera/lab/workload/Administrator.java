@@ -45,7 +45,7 @@ final class Administrator {
     private final WorkloadContext context;
     private final Workload.Plan plan;
     private final Endpoints endpoints;
-    private final RootToken pass;
+    private final RootToken rootToken;
     private final int number;
     private final Deque<Step<?, ?>> script = new ArrayDeque<>();
     private final List<AuthRoleGrantPermissionRequest> granted = new ArrayList<>();
@@ -54,7 +54,7 @@ final class Administrator {
     private final Map<String, String> passwords = new HashMap<>();
 
     private int changes;
-    private boolean on;
+    private boolean authEnabled;
 
     /// Whether auth has been disabled after the end of the run.
     private boolean done;
@@ -62,11 +62,11 @@ final class Administrator {
     /// Creates the administrator.
     ///
     /// @param endpoints endpoints that do not add the root token
-    Administrator(WorkloadContext context, Workload.Plan plan, Endpoints endpoints, RootToken pass) {
+    Administrator(WorkloadContext context, Workload.Plan plan, Endpoints endpoints, RootToken rootToken) {
         this.context = context;
         this.plan = plan;
         this.endpoints = endpoints;
-        this.pass = pass;
+        this.rootToken = rootToken;
         this.number = context.recorder().newClient();
     }
 
@@ -117,15 +117,15 @@ final class Administrator {
         var endpoint = endpoints.any(context.random());
         if (endpoint == null) {
             pause(WorkloadContext.AFTER_FAILURE);
-        } else if (pass.isWanted()) {
+        } else if (rootToken.isWanted()) {
             done = false;
             authenticate(endpoint);
         } else if (!plan.isOver()) {
             // Retry the setup steps until they complete, because later changes depend on them.
             var first = script.peek();
-            take(endpoint, first == null ? something() : first);
-        } else if (!done && plan.isOpened()) {
-            take(endpoint, disabling());
+            execute(endpoint, first == null ? randomStep() : first);
+        } else if (!done && plan.mustDisableAuth()) {
+            execute(endpoint, disabling());
         } else {
             pause(IDLE);
         }
@@ -136,26 +136,26 @@ final class Administrator {
                 .setName(Operation.ROOT)
                 .setPassword(password(Operation.ROOT))
                 .build();
-        ask(endpoint, "", "", new Step<>(AuthGrpc.getAuthenticateMethod(), request), outcome -> {
+        call(endpoint, "", "", new Step<>(AuthGrpc.getAuthenticateMethod(), request), outcome -> {
             switch (outcome) {
-                case Outcome.Answered(var response) -> pass.renew(((AuthenticateResponse) response).getToken());
-                case Outcome.Refused _ -> pass.renew("");
+                case Outcome.Answered(var response) -> rootToken.renew(((AuthenticateResponse) response).getToken());
+                case Outcome.Refused _ -> rootToken.renew("");
                 case Outcome.Unknown _ -> {}
             }
             pause(outcome instanceof Outcome.Answered ? PAUSE : WorkloadContext.AFTER_FAILURE);
         });
     }
 
-    private void take(Endpoint endpoint, Step<?, ?> step) {
-        ask(endpoint, Operation.ROOT, pass.token(), step, outcome -> {
+    private void execute(Endpoint endpoint, Step<?, ?> step) {
+        call(endpoint, Operation.ROOT, rootToken.token(), step, outcome -> {
             switch (outcome) {
                 case Outcome.Answered _ -> {
                     script.remove(step);
-                    heard(step.request());
+                    onAcknowledged(step.request());
                 }
                 case Outcome.Refused(var code, var text) -> {
-                    pass.told(text);
-                    if (!RootToken.isForAToken(text) && code != io.grpc.Status.Code.UNAVAILABLE) {
+                    rootToken.onError(text);
+                    if (!RootToken.isTokenError(text) && code != io.grpc.Status.Code.UNAVAILABLE) {
                         script.remove(step);
                     }
                 }
@@ -165,11 +165,11 @@ final class Administrator {
         });
     }
 
-    private void heard(Message request) {
+    private void onAcknowledged(Message request) {
         switch (request) {
-            case AuthEnableRequest _ -> on = true;
+            case AuthEnableRequest _ -> authEnabled = true;
             case AuthDisableRequest _ -> {
-                on = false;
+                authEnabled = false;
                 done = plan.isOver();
             }
             case AuthRoleGrantPermissionRequest grant -> granted.add(grant);
@@ -177,7 +177,7 @@ final class Administrator {
         }
     }
 
-    private <Q extends Message, A extends Message> void ask(
+    private <Q extends Message, A extends Message> void call(
             Endpoint to, String user, String token, Step<Q, A> step, Consumer<Outcome> then) {
         var entry = context.recorder().called(number, user, to.member(), step.request());
         var headers = UnaryCall.headers(context.leader(), token);
@@ -191,8 +191,8 @@ final class Administrator {
 
     // Request generation
 
-    private Step<?, ?> something() {
-        if (!on) {
+    private Step<?, ?> randomStep() {
+        if (!authEnabled) {
             return context.once(2) ? enabling() : change();
         }
         return context.once(15) ? disabling() : change();

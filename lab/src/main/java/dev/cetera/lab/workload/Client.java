@@ -78,7 +78,7 @@ final class Client {
                 .setKey(Keyspace.OPEN)
                 .setRangeEnd(Keyspace.OPEN)
                 .build();
-        ask(to, KVGrpc.getRangeMethod(), everything, _ -> {}, outcome -> {
+        call(to, KVGrpc.getRangeMethod(), everything, _ -> {}, outcome -> {
             if (outcome instanceof Outcome.Answered) {
                 plan.reads(-1);
             } else {
@@ -90,17 +90,17 @@ final class Client {
     private void act(Endpoint to, OperationKind kind) {
         var requests = plan.requests();
         switch (kind) {
-            case PUT -> ask(to, KVGrpc.getPutMethod(), requests.put());
-            case DELETE -> ask(to, KVGrpc.getDeleteRangeMethod(), requests.delete());
-            case TXN -> ask(to, KVGrpc.getTxnMethod(), plan.txns().next());
-            case RANGE -> ask(to, KVGrpc.getRangeMethod(), requests.range());
+            case PUT -> call(to, KVGrpc.getPutMethod(), requests.put());
+            case DELETE -> call(to, KVGrpc.getDeleteRangeMethod(), requests.delete());
+            case TXN -> call(to, KVGrpc.getTxnMethod(), plan.txns().next());
+            case RANGE -> call(to, KVGrpc.getRangeMethod(), requests.range());
             case COUNT -> count(to, plan.keys().counter());
-            case COMPACT -> ask(to, KVGrpc.getCompactMethod(), requests.compaction());
-            case GRANT -> ask(to, LeaseGrpc.getLeaseGrantMethod(), requests.grant());
-            case TIME_TO_LIVE -> ask(to, LeaseGrpc.getLeaseTimeToLiveMethod(), requests.timeToLive());
-            case LEASES -> ask(to, LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
+            case COMPACT -> call(to, KVGrpc.getCompactMethod(), requests.compaction());
+            case GRANT -> call(to, LeaseGrpc.getLeaseGrantMethod(), requests.grant());
+            case TIME_TO_LIVE -> call(to, LeaseGrpc.getLeaseTimeToLiveMethod(), requests.timeToLive());
+            case LEASES -> call(to, LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
             case REVOKE ->
-                ask(
+                call(
                         to,
                         LeaseGrpc.getLeaseRevokeMethod(),
                         LeaseRevokeRequest.newBuilder()
@@ -110,15 +110,15 @@ final class Client {
                 plan.keepAlive(context.lore().someLease());
                 pause(context.profile().pause());
             }
-            case STATUS -> ask(to, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-            case HASH_KV -> ask(to, MaintenanceGrpc.getHashKVMethod(), requests.hash());
-            case ALARM -> ask(to, MaintenanceGrpc.getAlarmMethod(), requests.alarm());
+            case STATUS -> call(to, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+            case HASH_KV -> call(to, MaintenanceGrpc.getHashKVMethod(), requests.hash());
+            case ALARM -> call(to, MaintenanceGrpc.getAlarmMethod(), requests.alarm());
             case ACCOUNT -> throw new IllegalStateException("users and roles are an administrator's");
-            case DEFRAGMENT -> ask(to, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
+            case DEFRAGMENT -> call(to, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
             case SNAPSHOT -> saveSnapshot(to);
-            case MEMBERS -> ask(to, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+            case MEMBERS -> call(to, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
             case MOVE_LEADER ->
-                ask(
+                call(
                         to,
                         MaintenanceGrpc.getMoveLeaderMethod(),
                         MoveLeaderRequest.newBuilder()
@@ -130,7 +130,7 @@ final class Client {
     /// Reads a counter and increments it with a compare-and-swap.
     private void count(Endpoint to, ByteString counter) {
         var read = RangeRequest.newBuilder().setKey(counter).build();
-        ask(to, KVGrpc.getRangeMethod(), read, _ -> {}, outcome -> {
+        call(to, KVGrpc.getRangeMethod(), read, _ -> {}, outcome -> {
             if (outcome instanceof Outcome.Answered(RangeResponse found) && !plan.isOver()) {
                 long value = found.getKvsCount() == 0
                         ? 0
@@ -138,64 +138,64 @@ final class Client {
                 long modified = found.getKvsCount() == 0 ? 0 : found.getKvs(0).getModRevision();
                 raise(to, counter, TxnGenerator.raise(counter, modified, value));
             } else {
-                goOn(outcome);
+                scheduleNext(outcome);
             }
         });
     }
 
     private void raise(Endpoint to, ByteString counter, TxnRequest request) {
-        ask(to, KVGrpc.getTxnMethod(), request, _ -> {}, outcome -> {
+        call(to, KVGrpc.getTxnMethod(), request, _ -> {}, outcome -> {
             if (outcome instanceof Outcome.Answered(TxnResponse response) && response.getSucceeded()) {
                 plan.counts().raised(counter);
             } else if (outcome instanceof Outcome.Unknown) {
                 plan.counts().perhapsRaised(counter);
             }
-            goOn(outcome);
+            scheduleNext(outcome);
         });
     }
 
     private void saveSnapshot(Endpoint from) {
-        var pieces = new ArrayList<ByteString>();
-        Consumer<SnapshotResponse> each = piece -> {
+        var chunks = new ArrayList<ByteString>();
+        Consumer<SnapshotResponse> each = chunk -> {
             if (plan.wantsSnapshots()) {
-                pieces.add(piece.getBlob());
+                chunks.add(chunk.getBlob());
             }
         };
-        ask(from, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), each, outcome -> {
+        call(from, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), each, outcome -> {
             if (outcome instanceof Outcome.Answered && plan.wantsSnapshots()) {
-                plan.saved(from.member(), ByteString.copyFrom(pieces));
+                plan.saved(from.member(), ByteString.copyFrom(chunks));
             }
-            goOn(outcome);
+            scheduleNext(outcome);
         });
     }
 
-    private <Q extends Message, A extends Message> void ask(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
-        ask(to, method, request, _ -> {}, this::goOn);
+    private <Q extends Message, A extends Message> void call(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
+        call(to, method, request, _ -> {}, this::scheduleNext);
     }
 
-    private <Q extends Message, A extends Message> void ask(
+    private <Q extends Message, A extends Message> void call(
             Endpoint to, MethodDescriptor<Q, A> method, Q request, Consumer<A> each, Consumer<Outcome> then) {
         var entry = context.recorder().called(number, to.member(), request);
         var unaryCall =
                 UnaryCall.begin(to.channel(), method, UnaryCall.headers(context.leader()), request, each, outcome -> {
                     context.recorder().ended(entry, outcome);
                     if (outcome instanceof Outcome.Answered(var response)) {
-                        context.lore().hear(request, response);
+                        context.lore().observe(request, response);
                     }
                     then.accept(outcome);
                 });
         context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
     }
 
-    private void goOn(Outcome outcome) {
-        boolean turnedAway = switch (outcome) {
+    private void scheduleNext(Outcome outcome) {
+        boolean unavailable = switch (outcome) {
             case Outcome.Answered _ -> false;
             case Outcome.Refused refused -> refused.code() == Status.Code.UNAVAILABLE;
             case Outcome.Unknown _ -> true;
         };
-        if (turnedAway) {
+        if (unavailable) {
             endpoint = null;
         }
-        pause(turnedAway ? WorkloadContext.AFTER_FAILURE : context.profile().pause());
+        pause(unavailable ? WorkloadContext.AFTER_FAILURE : context.profile().pause());
     }
 }

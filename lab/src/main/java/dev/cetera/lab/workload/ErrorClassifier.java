@@ -101,14 +101,14 @@ final class ErrorClassifier {
             return new Outcome.Refused(status.getCode(), "never sent: " + notConnected.getMessage());
         }
         for (var refusal : NOTHING_DONE.keySet()) {
-            if (refusal.text().equals(text) && !mayBeDoneInSpite(refusal, request)) {
+            if (refusal.text().equals(text) && !mayStillTakeEffect(refusal, request)) {
                 return new Outcome.Refused(status.getCode(), text);
             }
         }
         return new Outcome.Unknown(status.getCode() + ": " + text);
     }
 
-    private static boolean mayBeDoneInSpite(Refusal refusal, Message request) {
+    private static boolean mayStillTakeEffect(Refusal refusal, Message request) {
         return switch (refusal) {
             // A request that exceeds the quota only at apply time is still applied, but returns this error.
             case NO_SPACE ->

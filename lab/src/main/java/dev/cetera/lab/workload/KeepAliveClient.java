@@ -19,7 +19,7 @@ final class KeepAliveClient {
 
     /// One in this many clients renews rapidly, and sends more requests than a member accepts before it checks that
     /// responses are being read.
-    private static final int ONCE_EAGER = 6;
+    private static final int EAGER_ONE_IN = 6;
 
     private static final DurationRange BETWEEN_EAGER_RENEWALS = DurationRange.ofMillis(50, 500);
     private static final int EAGER_RENEWALS = 40;
@@ -38,17 +38,17 @@ final class KeepAliveClient {
         this.plan = plan;
         this.request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
         this.number = context.recorder().newClient();
-        boolean eager = context.once(ONCE_EAGER);
+        boolean eager = context.once(EAGER_ONE_IN);
         this.between = eager ? BETWEEN_EAGER_RENEWALS : BETWEEN_RENEWALS;
         this.left = 1 + context.random().nextInt(eager ? EAGER_RENEWALS : RENEWALS);
         this.whenDone = whenDone;
     }
 
     void begin() {
-        goOn(new DurationRange(0, 0));
+        scheduleNext(new DurationRange(0, 0));
     }
 
-    private void goOn(DurationRange pause) {
+    private void scheduleNext(DurationRange pause) {
         context.stage().in(pause.any(context.random()), this::next);
     }
 
@@ -64,7 +64,7 @@ final class KeepAliveClient {
         if (current == null) {
             var endpoint = context.doors().any(context.random());
             if (endpoint == null) {
-                goOn(WorkloadContext.AFTER_FAILURE);
+                scheduleNext(WorkloadContext.AFTER_FAILURE);
                 return;
             }
             current = new Stream(endpoint);
@@ -79,14 +79,14 @@ final class KeepAliveClient {
     private void done(Recorder.Entry renewal, Outcome outcome) {
         context.recorder().ended(renewal, outcome);
         if (outcome instanceof Outcome.Answered(Message response)) {
-            context.lore().hear(request, response);
-            if (response instanceof LeaseKeepAliveResponse told && told.getTTL() <= 0) {
+            context.lore().observe(request, response);
+            if (response instanceof LeaseKeepAliveResponse renewed && renewed.getTTL() <= 0) {
                 // The lease is gone. One more renewal checks that it does not come back.
                 left = Math.min(left, 1);
             }
-            goOn(between);
+            scheduleNext(between);
         } else {
-            goOn(WorkloadContext.AFTER_FAILURE);
+            scheduleNext(WorkloadContext.AFTER_FAILURE);
         }
     }
 
@@ -94,7 +94,7 @@ final class KeepAliveClient {
         private final Endpoint endpoint;
         private final ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
         private Recorder.@Nullable Entry renewal;
-        private boolean asksNoMore;
+        private boolean halfClosed;
         private boolean closed;
 
         Stream(Endpoint endpoint) {
@@ -110,19 +110,19 @@ final class KeepAliveClient {
         }
 
         void renew() {
-            var asked = context.recorder().called(number, endpoint.member(), request);
+            var entry = context.recorder().called(number, endpoint.member(), request);
             if (closed) {
-                done(asked, new Outcome.Unknown("the stream broke at once"));
+                done(entry, new Outcome.Unknown("the stream broke at once"));
                 return;
             }
-            renewal = asked;
+            renewal = entry;
             call.sendMessage(request);
             if (left == 0 && context.once(2)) {
-                asksNoMore = true; // the last renewal must still get a response
+                halfClosed = true; // the last renewal must still get a response
                 call.halfClose();
             }
             context.stage().in(context.profile().patience().any(context.random()), () -> {
-                if (renewal == asked) {
+                if (renewal == entry) {
                     close();
                     call.cancel("the client has lost its patience", null);
                     end(new Outcome.Unknown("given up"));
@@ -134,7 +134,7 @@ final class KeepAliveClient {
         void leave() {
             if (!closed) {
                 close();
-                if (!asksNoMore && context.once(2)) {
+                if (!halfClosed && context.once(2)) {
                     call.halfClose();
                 } else {
                     call.cancel("the client does not need the lease any more", null);

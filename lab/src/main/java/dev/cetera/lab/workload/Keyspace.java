@@ -94,8 +94,8 @@ final class Keyspace {
     private Range between(ByteString a, ByteString b) {
         var first = compare(a, b) < 0 ? a : b;
         var last = compare(a, b) < 0 ? b : a;
-        boolean isWithout = !a.equals(b) && random.nextInt(3) == 0;
-        return new Range(first, isWithout ? last : last.concat(OPEN));
+        boolean excludesLast = !a.equals(b) && random.nextInt(3) == 0;
+        return new Range(first, excludesLast ? last : last.concat(OPEN));
     }
 
     /// Returns a unique and usually small value, or occasionally the empty one.
@@ -103,7 +103,7 @@ final class Keyspace {
         if (random.nextInt(40) == 0) {
             return ByteString.EMPTY;
         }
-        var value = new StringBuilder(beginning(++values));
+        var value = new StringBuilder(valuePrefix(++values));
         int size = random.nextInt(15) == 0 ? random.nextInt(profile.largestValue() + 1) : random.nextInt(24);
         while (value.length() < size) {
             value.append('.');
@@ -112,7 +112,7 @@ final class Keyspace {
     }
 
     /// Returns the prefix of the value with the given number.
-    private static String beginning(long number) {
+    private static String valuePrefix(long number) {
         return (number % 4 == 0 ? "é" : "v") + number;
     }
 
@@ -120,6 +120,6 @@ final class Keyspace {
     ByteString like(@Nullable ByteString seen) {
         return seen != null && random.nextInt(4) != 0
                 ? seen
-                : ByteString.copyFromUtf8(beginning(1 + random.nextLong(values + 1)));
+                : ByteString.copyFromUtf8(valuePrefix(1 + random.nextLong(values + 1)));
     }
 }

@@ -40,15 +40,15 @@ final class ObservedState {
 
     // Recording responses
 
-    void hear(Message request, Message response) {
+    void observe(Message request, Message response) {
         var header = response.getDescriptorForType().findFieldByName("header");
-        if (header != null && response.getField(header) instanceof ResponseHeader heard) {
-            hear(heard);
+        if (header != null && response.getField(header) instanceof ResponseHeader responseHeader) {
+            observe(responseHeader);
             if (request instanceof PutRequest put && !put.getIgnoreValue()) {
                 see(KeyValue.newBuilder()
                         .setKey(put.getKey())
                         .setValue(put.getValue())
-                        .setModRevision(heard.getRevision())
+                        .setModRevision(responseHeader.getRevision())
                         .setLease(put.getLease())
                         .build());
             }
@@ -67,7 +67,7 @@ final class ObservedState {
         }
     }
 
-    private void hear(ResponseHeader header) {
+    private void observe(ResponseHeader header) {
         newest = Math.max(newest, header.getRevision());
         if (header.getMemberId() != 0 && members.size() < MEMBERS) {
             members.add(header.getMemberId());

@@ -182,7 +182,7 @@ public record Profile(
     }
 
     /// Returns a copy without leadership transfers, defragmentation or call timeouts.
-    Profile inPeace() {
+    Profile withoutDisruptions() {
         var still = with(OperationKind.MOVE_LEADER, 0).with(OperationKind.DEFRAGMENT, 0);
         return with(NO_END, still.shares, progress, pastInTxns, users);
     }

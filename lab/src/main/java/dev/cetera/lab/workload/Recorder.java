@@ -79,14 +79,14 @@ final class Recorder {
     }
 
     /// The client number of synthetic operations.
-    private static final int NOBODY = -1;
+    private static final int NO_CLIENT = -1;
 
     private final Scheduler scheduler;
     private final List<Entry> entries = new ArrayList<>();
     private final List<WatchEntry> watches = new ArrayList<>();
     private final List<String> strays = new ArrayList<>();
     private int clients;
-    private int underWay;
+    private int inFlight;
 
     Recorder(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -110,7 +110,7 @@ final class Recorder {
     Entry called(int client, String user, String member, Message request) {
         var entry = new Entry(entries.size(), client, user, member, request, scheduler.now());
         entries.add(entry);
-        underWay++;
+        inFlight++;
         return entry;
     }
 
@@ -120,13 +120,13 @@ final class Recorder {
         }
         entry.outcome = outcome;
         entry.ended = outcome instanceof Outcome.Unknown ? Operation.NEVER : scheduler.now();
-        underWay--;
+        inFlight--;
     }
 
     /// Records the end of a lease as a synthetic keep-alive that finds it missing.
     void leaseEnded(long lease) {
         var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        var entry = new Entry(entries.size(), NOBODY, Operation.ROOT, "the log", request, scheduler.now());
+        var entry = new Entry(entries.size(), NO_CLIENT, Operation.ROOT, "the log", request, scheduler.now());
         entry.ended = scheduler.now();
         entry.outcome = new Outcome.Answered(
                 LeaseKeepAliveResponse.newBuilder().setID(lease).build());
@@ -134,8 +134,8 @@ final class Recorder {
     }
 
     /// Returns the number of calls in flight.
-    int underWay() {
-        return underWay;
+    int inFlight() {
+        return inFlight;
     }
 
     // Watches
@@ -155,7 +155,7 @@ final class Recorder {
     /// Records a watch response.
     ///
     /// @param at its arrival time, which may be in the past
-    void told(StreamEntry leg, long at, WatchResponse response) {
+    void received(StreamEntry leg, long at, WatchResponse response) {
         leg.told.add(new Watch.TimedResponse(at, response));
     }
 
@@ -196,7 +196,7 @@ final class Recorder {
         var rows = new EnumMap<OperationKind, OutcomeCounts.Row>(OperationKind.class);
         for (var entry : entries) {
             var outcome = entry.outcome;
-            if (outcome != null && entry.client != NOBODY) {
+            if (outcome != null && entry.client != NO_CLIENT) {
                 rows.merge(OperationKind.of(entry.request), OutcomeCounts.Row.of(outcome), OutcomeCounts.Row::plus);
             }
         }

@@ -68,39 +68,44 @@ final class RestrictedUser {
                 .setName(user)
                 .setPassword(context.once(4) ? "a guess" : administrator.password(user))
                 .build();
-        ask(endpoint, "", "", AuthGrpc.getAuthenticateMethod(), request, outcome -> {
+        call(endpoint, "", "", AuthGrpc.getAuthenticateMethod(), request, outcome -> {
             if (outcome instanceof Outcome.Answered(AuthenticateResponse response)) {
                 token = response.getToken();
             }
-            goOn(outcome);
+            scheduleNext(outcome);
         });
     }
 
     private void act(Endpoint endpoint) {
         var requests = plan.requests();
         switch (context.random().nextInt(10)) {
-            case 0, 1 -> ask(endpoint, KVGrpc.getPutMethod(), requests.put());
-            case 2 -> ask(endpoint, KVGrpc.getDeleteRangeMethod(), requests.delete());
-            case 3, 4 -> ask(endpoint, KVGrpc.getTxnMethod(), plan.txns().next());
-            case 5 -> ask(endpoint, MaintenanceGrpc.getHashKVMethod(), requests.hash());
-            case 6 -> ask(endpoint, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
-            default -> ask(endpoint, KVGrpc.getRangeMethod(), requests.range());
+            case 0, 1 -> call(endpoint, KVGrpc.getPutMethod(), requests.put());
+            case 2 -> call(endpoint, KVGrpc.getDeleteRangeMethod(), requests.delete());
+            case 3, 4 -> call(endpoint, KVGrpc.getTxnMethod(), plan.txns().next());
+            case 5 -> call(endpoint, MaintenanceGrpc.getHashKVMethod(), requests.hash());
+            case 6 -> call(endpoint, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
+            default -> call(endpoint, KVGrpc.getRangeMethod(), requests.range());
         }
     }
 
-    private <Q extends Message, A extends Message> void ask(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
-        ask(to, token.isEmpty() ? "" : user, token, method, request, outcome -> {
+    private <Q extends Message, A extends Message> void call(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
+        call(to, token.isEmpty() ? "" : user, token, method, request, outcome -> {
             if (outcome instanceof Outcome.Refused refused && refused.text().equals(Refusal.INVALID_TOKEN.text())) {
                 token = "";
             }
-            goOn(outcome);
+            scheduleNext(outcome);
         });
     }
 
-    private <Q extends Message, A extends Message> void ask(
-            Endpoint to, String as, String shown, MethodDescriptor<Q, A> method, Q request, Consumer<Outcome> then) {
-        var entry = context.recorder().called(number, as, to.member(), request);
-        var headers = UnaryCall.headers(context.leader(), shown);
+    private <Q extends Message, A extends Message> void call(
+            Endpoint to,
+            String caller,
+            String sentToken,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Consumer<Outcome> then) {
+        var entry = context.recorder().called(number, caller, to.member(), request);
+        var headers = UnaryCall.headers(context.leader(), sentToken);
         var unaryCall = UnaryCall.<Q, A>begin(to.channel(), method, headers, request, _ -> {}, outcome -> {
             context.recorder().ended(entry, outcome);
             then.accept(outcome);
@@ -108,7 +113,7 @@ final class RestrictedUser {
         context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
     }
 
-    private void goOn(Outcome outcome) {
+    private void scheduleNext(Outcome outcome) {
         pause(outcome instanceof Outcome.Answered ? context.profile().pause() : WorkloadContext.AFTER_FAILURE);
     }
 }

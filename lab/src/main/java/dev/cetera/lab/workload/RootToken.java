@@ -44,8 +44,8 @@ final class RootToken implements ClientInterceptor {
     }
 
     /// Records the error of a call made as root.
-    void told(String text) {
-        wanted |= isForAToken(text) || isDenial(text);
+    void onError(String text) {
+        wanted |= isTokenError(text) || isDenial(text);
     }
 
     /// Returns whether the error is an auth denial, which for root implies a bad token. A watch receives the error
@@ -57,7 +57,7 @@ final class RootToken implements ClientInterceptor {
     }
 
     /// Returns whether the error reports a missing or invalid token.
-    static boolean isForAToken(String text) {
+    static boolean isTokenError(String text) {
         return Stream.of(Refusal.INVALID_TOKEN, Refusal.USER_EMPTY)
                 .anyMatch(refusal ->
                         text.equals(refusal.text()) || text.equals(refusal.raw().text()));
@@ -77,7 +77,7 @@ final class RootToken implements ClientInterceptor {
                             public void onClose(Status status, Metadata trailers) {
                                 var text = status.getDescription();
                                 if (text != null) {
-                                    told(text);
+                                    onError(text);
                                 }
                                 super.onClose(status, trailers);
                             }

@@ -24,7 +24,7 @@ final class TxnGenerator {
     private static final int DEPTH = 2;
 
     /// The server's limit on operations per transaction.
-    private static final int MOST_OPS = 128;
+    private static final int MAX_OPS = 128;
 
     private static final CompareResult[] RESULTS = {
         CompareResult.EQUAL, CompareResult.GREATER, CompareResult.LESS, CompareResult.NOT_EQUAL
@@ -72,7 +72,7 @@ final class TxnGenerator {
         }
         return switch (random.nextInt(7)) {
             case 0 -> readOnly();
-            case 1 -> pastInTxns == PastInTxns.READ ? question() : readOnly();
+            case 1 -> pastInTxns == PastInTxns.READ ? compareOnly() : readOnly();
             default -> {
                 var success = new Writes();
                 var failure = new Writes();
@@ -113,13 +113,13 @@ final class TxnGenerator {
                         .setValue(ByteString.copyFromUtf8("ignored"));
                 txn.addFailure(RequestOp.newBuilder().setRequestPut(both));
             }
-            default -> txn.addAllSuccess(Collections.nCopies(MOST_OPS, newest(false)));
+            default -> txn.addAllSuccess(Collections.nCopies(MAX_OPS, newest(false)));
         }
         return txn.build();
     }
 
     /// Returns a transaction with only a compare.
-    private TxnRequest question() {
+    private TxnRequest compareOnly() {
         return TxnRequest.newBuilder().addCompare(compare()).build();
     }
 
@@ -183,7 +183,7 @@ final class TxnGenerator {
                         ? RequestOp.newBuilder()
                                 .setRequestPut(requests.put(key))
                                 .build()
-                        : readBeside();
+                        : readInWriteTxn();
             }
             case 4, 5 -> {
                 var range = keys.writable();
@@ -191,15 +191,15 @@ final class TxnGenerator {
                         ? RequestOp.newBuilder()
                                 .setRequestDeleteRange(requests.delete(range))
                                 .build()
-                        : readBeside();
+                        : readInWriteTxn();
             }
             case 6 ->
                 depth < DEPTH
                         ? RequestOp.newBuilder()
                                 .setRequestTxn(inner(writes, depth + 1))
                                 .build()
-                        : readBeside();
-            default -> readBeside();
+                        : readInWriteTxn();
+            default -> readInWriteTxn();
         };
     }
 
@@ -218,7 +218,7 @@ final class TxnGenerator {
     }
 
     /// Returns a read for a transaction that may write.
-    private RequestOp readBeside() {
+    private RequestOp readInWriteTxn() {
         var range = requests.range();
         return pastInTxns == PastInTxns.READ
                 ? RequestOp.newBuilder().setRequestRange(range).build()

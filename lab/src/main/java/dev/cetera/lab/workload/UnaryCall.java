@@ -21,7 +21,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
     private final Consumer<A> each;
     private final Consumer<Outcome> then;
     private @Nullable A last;
-    private boolean over;
+    private boolean ended;
 
     private UnaryCall(ClientCall<Q, A> call, Q request, Consumer<A> each, Consumer<Outcome> then) {
         this.call = call;
@@ -67,7 +67,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
             Consumer<Outcome> then) {
         var unaryCall = new UnaryCall<>(channel.newCall(method, CallOptions.DEFAULT), request, each, then);
         unaryCall.call.start(unaryCall, headers);
-        if (!unaryCall.over) {
+        if (!unaryCall.ended) {
             unaryCall.call.request(Integer.MAX_VALUE);
             unaryCall.call.sendMessage(request);
             unaryCall.call.halfClose();
@@ -77,7 +77,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
 
     /// Cancels the call with an unknown outcome, unless it has ended.
     void giveUp() {
-        if (!over) {
+        if (!ended) {
             end(new Outcome.Unknown("given up"));
             call.cancel("the client has lost its patience", null);
         }
@@ -85,7 +85,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
 
     @Override
     public void onMessage(A message) {
-        if (!over) {
+        if (!ended) {
             last = message;
             each.accept(message);
         }
@@ -93,7 +93,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        if (over) {
+        if (ended) {
             return;
         }
         if (!status.isOk()) {
@@ -106,7 +106,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
     }
 
     private void end(Outcome outcome) {
-        over = true;
+        ended = true;
         then.accept(outcome);
     }
 }

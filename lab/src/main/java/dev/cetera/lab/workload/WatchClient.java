@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 /// A client with several watches, all on one stream at a time. It cancels and creates watches, requests progress, reads
 /// slowly for a while, and switches members, both at random and when its stream fails.
 final class WatchClient {
-    private static final DurationRange BETWEEN_WHIMS = DurationRange.ofMillis(50, 3_000);
+    private static final DurationRange BETWEEN_ACTIONS = DurationRange.ofMillis(50, 3_000);
     private static final DurationRange LAG = DurationRange.ofMillis(20, 1_000);
 
     /// The interval between progress requests at the end of the run. The next constant is how many may go
     /// unanswered before the client switches members: a member can be silent for seconds while it scans history
     /// that matches no watch.
-    private static final long LAST_QUESTIONS_NANOS = 300_000_000;
+    private static final long FINAL_PROGRESS_NANOS = 300_000_000;
 
-    private static final int MOST_UNANSWERED = 100;
+    private static final int MAX_UNANSWERED = 100;
 
     private final WorkloadContext context;
     private final Workload.Plan plan;
@@ -59,7 +59,7 @@ final class WatchClient {
     void begin() {
         fill();
         connect();
-        context.stage().in(BETWEEN_WHIMS.any(context.random()), this::whim);
+        context.stage().in(BETWEEN_ACTIONS.any(context.random()), this::randomAction);
     }
 
     /// Returns whether every open watch is running and, as far as can be known, has received all events.
@@ -105,8 +105,8 @@ final class WatchClient {
     private void fill() {
         while (!plan.isOver() && watches.size() < size) {
             var wanted = switch (mode) {
-                case VARIED -> something();
-                case WITNESS -> everything();
+                case VARIED -> randomWatch();
+                case WITNESS -> watchOfAllKeys();
             };
             var watch = new WatchState(context.recorder(), wanted);
             watches.add(watch);
@@ -118,28 +118,28 @@ final class WatchClient {
 
     // Random actions
 
-    private void whim() {
+    private void randomAction() {
         if (plan.isOver()) {
-            context.stage().in(LAST_QUESTIONS_NANOS, this::whim);
+            context.stage().in(FINAL_PROGRESS_NANOS, this::randomAction);
             slow = false;
-            askForTheRest();
+            requestFinalProgress();
             return;
         }
-        context.stage().in(BETWEEN_WHIMS.any(context.random()), this::whim);
+        context.stage().in(BETWEEN_ACTIONS.any(context.random()), this::randomAction);
         var current = stream;
         if (current == null) {
             return;
         }
-        int whim = context.random().nextInt(12);
+        int choice = context.random().nextInt(12);
         if (mode == Mode.WITNESS) {
-            followCalmly(current, whim);
+            actAsWitness(current, choice);
         } else {
-            follow(current, whim);
+            act(current, choice);
         }
     }
 
-    private void follow(Stream current, int whim) {
-        switch (whim) {
+    private void act(Stream current, int choice) {
+        switch (choice) {
             case 0, 1, 2 -> current.cancel(watches.get(context.random().nextInt(watches.size())));
             case 3, 4, 5, 6 -> current.askForProgress();
             case 7, 8 -> slow = !slow;
@@ -148,8 +148,8 @@ final class WatchClient {
         }
     }
 
-    private static void followCalmly(Stream current, int whim) {
-        if (whim == 0) {
+    private static void actAsWitness(Stream current, int choice) {
+        if (choice == 0) {
             current.drop();
         } else {
             current.askForProgress();
@@ -158,9 +158,9 @@ final class WatchClient {
 
     /// Requests progress until all watches are settled. Watches of future revisions would get no response, but they
     /// already count as settled.
-    private void askForTheRest() {
+    private void requestFinalProgress() {
         if (stream != null && !isSettled()) {
-            if (stream.unanswered == MOST_UNANSWERED) {
+            if (stream.unanswered == MAX_UNANSWERED) {
                 plan.silent(stream.endpoint.member());
                 stream.drop();
             } else {
@@ -171,7 +171,7 @@ final class WatchClient {
     }
 
     /// Returns a watch of all keys from the oldest revision not known to be compacted.
-    private WatchCreateRequest everything() {
+    private WatchCreateRequest watchOfAllKeys() {
         return WatchCreateRequest.newBuilder()
                 .setKey(Keyspace.OPEN)
                 .setRangeEnd(Keyspace.OPEN)
@@ -180,7 +180,7 @@ final class WatchClient {
                 .build();
     }
 
-    private WatchCreateRequest something() {
+    private WatchCreateRequest randomWatch() {
         var random = context.random();
         var observedState = context.lore();
         var range = context.once(30) ? plan.keys().nothing() : plan.keys().any();
@@ -214,7 +214,7 @@ final class WatchClient {
         /// All watches created on this stream. Ended ones are kept, so that late responses to them are recorded too.
         private final Map<Long, WatchState> byId = new TreeMap<>();
 
-        private long heard;
+        private long lastResponseAt;
 
         /// The number of final progress requests sent since the last response.
         private int unanswered;
@@ -251,7 +251,7 @@ final class WatchClient {
             // etcd 3.3 members ignore a client-chosen watch ID.
             long id = context.once(6) ? 100 + ids++ : 0;
             awaited.add(watch);
-            send(WatchRequest.newBuilder().setCreateRequest(watch.ask(endpoint.member(), id)));
+            send(WatchRequest.newBuilder().setCreateRequest(watch.createRequest(endpoint.member(), id)));
         }
 
         void cancel(WatchState watch) {
@@ -279,36 +279,36 @@ final class WatchClient {
             if (closed) {
                 return;
             }
-            heard = context.stage().now();
+            lastResponseAt = context.stage().now();
             unanswered = 0;
             if (response.getCreated() && RootToken.isDenial(response.getCancelReason())) {
-                plan.told(response.getCancelReason());
+                plan.onRootError(response.getCancelReason());
                 drop();
                 return;
             }
-            context.lore().hear(WatchRequest.getDefaultInstance(), response);
-            take(response);
+            context.lore().observe(WatchRequest.getDefaultInstance(), response);
+            dispatch(response);
             if (slow) {
-                context.stage().in(LAG.any(context.random()), this::readOn);
+                context.stage().in(LAG.any(context.random()), this::requestNext);
             } else {
-                readOn();
+                requestNext();
             }
         }
 
-        private void readOn() {
+        private void requestNext() {
             if (!closed) {
                 call.request(1);
             }
         }
 
-        private void take(WatchResponse response) {
+        private void dispatch(WatchResponse response) {
             if (response.getCreated()) {
                 var watch = awaited.poll();
                 if (watch == null) {
                     context.recorder().stray(endpoint.member(), response);
                     return;
                 }
-                watch.told(heard, response);
+                watch.received(lastResponseAt, response);
                 if (!response.getCanceled()) {
                     byId.put(response.getWatchId(), watch);
                 }
@@ -321,7 +321,7 @@ final class WatchClient {
                     context.recorder().stray(endpoint.member(), response);
                     return;
                 }
-                watch.told(heard, response);
+                watch.received(lastResponseAt, response);
             }
             if (watches.removeIf(WatchState::isEnded)) {
                 fill();
@@ -331,7 +331,9 @@ final class WatchClient {
         /// Handles a progress response, which applies to all watches on the stream.
         private void progress(WatchResponse response) {
             if (context.profile().progress() == Profile.Progress.BOOKMARK) {
-                byId.values().stream().filter(WatchState::isRunning).forEach(watch -> watch.told(heard, response));
+                byId.values().stream()
+                        .filter(WatchState::isRunning)
+                        .forEach(watch -> watch.received(lastResponseAt, response));
             }
         }
 

@@ -16,14 +16,14 @@ final class WatchState {
     /// The first revision not yet received; 0 until a watch of the current revision has been created.
     private long next;
 
-    private Recorder.@Nullable StreamEntry leg;
+    private Recorder.@Nullable StreamEntry stream;
     private long id;
     private boolean created;
-    private boolean leaving;
+    private boolean canceling;
     private boolean ended;
 
     /// The fragments of an incomplete response. They are discarded if the rest never arrives.
-    private final List<Watch.TimedResponse> parts = new ArrayList<>();
+    private final List<Watch.TimedResponse> fragments = new ArrayList<>();
 
     WatchState(Recorder recorder, WatchCreateRequest wanted) {
         this.recorder = recorder;
@@ -35,36 +35,36 @@ final class WatchState {
     // Streams
 
     /// Returns the create request for a new stream, resuming where the last one stopped.
-    WatchCreateRequest ask(String member, long wantedId) {
+    WatchCreateRequest createRequest(String member, long wantedId) {
         var request =
                 wanted.toBuilder().setStartRevision(next).setWatchId(wantedId).build();
         created = false;
-        leg = recorder.asked(entry, member, request);
+        stream = recorder.asked(entry, member, request);
         return request;
     }
 
     /// Records that a cancel request is in flight.
     void leave() {
-        leaving = true;
+        canceling = true;
     }
 
     /// Records that the stream broke.
     void broken() {
-        parts.clear();
-        if (leg != null && !ended) {
-            if (leaving) {
+        fragments.clear();
+        if (stream != null && !ended) {
+            if (canceling) {
                 end(Watch.End.CANCELED_BY_CLIENT);
             } else {
-                recorder.ended(leg, Watch.End.BROKEN);
+                recorder.ended(stream, Watch.End.BROKEN);
             }
         }
-        leg = null;
+        stream = null;
         created = false;
     }
 
     private void end(Watch.End how) {
-        if (leg != null) {
-            recorder.ended(leg, how);
+        if (stream != null) {
+            recorder.ended(stream, how);
         }
         ended = true;
     }
@@ -72,32 +72,32 @@ final class WatchState {
     // Responses
 
     /// Records a response that arrived at time `at`.
-    void told(long at, WatchResponse response) {
-        if (leg == null) {
+    void received(long at, WatchResponse response) {
+        if (stream == null) {
             throw new IllegalStateException("told without having asked: " + response);
         }
-        if (ended && leaving && response.getCanceled()) {
+        if (ended && canceling && response.getCanceled()) {
             // A compaction canceled the watch while the cancel request was in flight. etcd responds to that request
             // too.
             return;
         }
         if (response.getFragment()) {
-            parts.add(new Watch.TimedResponse(at, response));
+            fragments.add(new Watch.TimedResponse(at, response));
             return;
         }
-        for (var part : parts) {
-            recorder.told(leg, part.at(), part.response());
+        for (var fragment : fragments) {
+            recorder.received(stream, fragment.at(), fragment.response());
         }
-        parts.clear();
-        recorder.told(leg, at, response);
+        fragments.clear();
+        recorder.received(stream, at, response);
         if (response.getCreated() && !created) {
             created = true;
             id = response.getWatchId();
             next = next == 0 ? response.getHeader().getRevision() + 1 : next;
         }
         if (response.getCanceled() && !ended) {
-            boolean asAsked = leaving && response.getCompactRevision() == 0;
-            end(asAsked ? Watch.End.CANCELED_BY_CLIENT : Watch.End.CANCELED_BY_MEMBER);
+            boolean requested = canceling && response.getCompactRevision() == 0;
+            end(requested ? Watch.End.CANCELED_BY_CLIENT : Watch.End.CANCELED_BY_MEMBER);
         } else if (response.getEventsCount() > 0) {
             var last = response.getEvents(response.getEventsCount() - 1);
             next = Math.max(next, last.getKv().getModRevision() + 1);
@@ -115,7 +115,7 @@ final class WatchState {
 
     /// Returns whether the watch was created and has neither ended nor a pending cancellation.
     boolean isRunning() {
-        return created && !ended && !leaving;
+        return created && !ended && !canceling;
     }
 
     boolean isEnded() {

@@ -17,17 +17,17 @@ public final class Workload {
     private final WorkloadContext context;
     private final Recorder recorder;
     private final Counts counts = new Counts();
-    private final List<WatchClient> lines = new ArrayList<>();
-    private final RootToken pass = new RootToken();
+    private final List<WatchClient> watchClients = new ArrayList<>();
+    private final RootToken rootToken = new RootToken();
     private final Endpoints endpoints;
     private @Nullable Administrator administrator;
     private @Nullable BiConsumer<String, ByteString> snapshots;
     private Consumer<String> silence = _ -> {};
     private Profile profile;
-    private int keepers;
+    private int keepAliveClients;
     private int reading;
     private boolean over;
-    private boolean opened;
+    private boolean disableAuth;
 
     /// The increments of one counter.
     ///
@@ -51,12 +51,12 @@ public final class Workload {
 
     private @Nullable Endpoint anyForRoot(Random random) {
         var endpoint = endpoints.any(random);
-        return endpoint == null ? null : new Endpoint(endpoint.member(), pass.on(endpoint.channel()));
+        return endpoint == null ? null : new Endpoint(endpoint.member(), rootToken.on(endpoint.channel()));
     }
 
     /// Wraps a channel so that its calls run as root, whether or not auth is enabled.
     public Channel asRoot(Channel channel) {
-        return pass.on(channel);
+        return rootToken.on(channel);
     }
 
     /// The state that clients share in addition to their [WorkloadContext].
@@ -73,8 +73,8 @@ public final class Workload {
         }
 
         /// Returns whether auth must be disabled for the rest of the run.
-        boolean isOpened() {
-            return opened;
+        boolean mustDisableAuth() {
+            return disableAuth;
         }
 
         Keyspace keys() {
@@ -99,15 +99,15 @@ public final class Workload {
         }
 
         /// Records the error of a call made as root.
-        void told(String text) {
-            pass.told(text);
+        void onRootError(String text) {
+            rootToken.onError(text);
         }
 
         /// Starts renewing a lease for a while, unless the limit of keep-alive clients is reached.
         void keepAlive(long lease) {
-            if (keepers < context.profile().clients()) {
-                keepers++;
-                new KeepAliveClient(context, this, lease, () -> keepers--).begin();
+            if (keepAliveClients < context.profile().clients()) {
+                keepAliveClients++;
+                new KeepAliveClient(context, this, lease, () -> keepAliveClients--).begin();
             }
         }
 
@@ -145,7 +145,7 @@ public final class Workload {
             new Client(context, plan).begin();
         }
         if (profile.users() > 0) {
-            var one = new Administrator(context, plan, endpoints, pass);
+            var one = new Administrator(context, plan, endpoints, rootToken);
             administrator = one;
             one.begin();
             for (int i = 0; i < profile.users(); i++) {
@@ -153,16 +153,16 @@ public final class Workload {
             }
         }
         if (profile.watchers() > 0) {
-            lines.add(new WatchClient(context, plan, 1, WatchClient.Mode.WITNESS));
+            watchClients.add(new WatchClient(context, plan, 1, WatchClient.Mode.WITNESS));
         }
         for (int i = 0; i < profile.watchStreams(); i++) {
             int size = profile.watchers() / profile.watchStreams()
                     + (i < profile.watchers() % profile.watchStreams() ? 1 : 0);
             if (size > 0) {
-                lines.add(new WatchClient(context, plan, size, WatchClient.Mode.VARIED));
+                watchClients.add(new WatchClient(context, plan, size, WatchClient.Mode.VARIED));
             }
         }
-        lines.forEach(WatchClient::begin);
+        watchClients.forEach(WatchClient::begin);
     }
 
     /// Changes how often clients request compactions.
@@ -175,7 +175,7 @@ public final class Workload {
     /// Disables leadership transfers, defragmentation and call timeouts, so that a call without a response never
     /// ends. Call this after the faults have stopped.
     public void goOnInPeace() {
-        profile = profile.inPeace();
+        profile = profile.withoutDisruptions();
     }
 
     /// Stops new calls. Calls in flight continue until they complete or time out. Watches stay open until the end
@@ -188,7 +188,7 @@ public final class Workload {
     /// Like [#stop], and also disables auth.
     public void end() {
         over = true;
-        opened = true;
+        disableAuth = true;
     }
 
     /// Reads all keys linearizably, retrying until it succeeds, so that the history shows whether every
@@ -200,7 +200,7 @@ public final class Workload {
     /// Returns whether, after [#end], every call has an outcome and auth is disabled.
     public boolean isIdle() {
         boolean open = administrator == null || administrator.isDone();
-        return over && recorder.underWay() == 0 && reading == 0 && open;
+        return over && recorder.inFlight() == 0 && reading == 0 && open;
     }
 
     /// Records a revision that no client created, such as a lease expiry. Watches must receive it too.
@@ -221,7 +221,7 @@ public final class Workload {
     /// @throws IllegalStateException if a member sent a response for a watch that was never requested
     public boolean isSettled() {
         recorder.requireNoStrays();
-        return isIdle() && lines.stream().allMatch(WatchClient::isSettled);
+        return isIdle() && watchClients.stream().allMatch(WatchClient::isSettled);
     }
 
     /// Returns the history so far.
