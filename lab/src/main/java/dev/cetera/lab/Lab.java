@@ -17,7 +17,7 @@ import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/// `bin/lab`: experiments with running servers.
+/// The entry point of `bin/lab`: simulations, fault injection, fuzzing and benchmarks.
 @Command(
         name = "lab",
         description = "Runs simulations, fault injection, fuzzing and benchmarks for Cetera.",
@@ -46,13 +46,13 @@ public final class Lab {
         System.exit(run(arguments));
     }
 
-    /// Does what the command line says.
+    /// Runs the given command line.
     ///
-    /// @return 0 when all is well, 1 when a promise is broken, 2 when the command line makes no sense, 3 when the
-    ///         laboratory can't go on
+    /// @return 0 on success, 1 if a guarantee was violated, 2 for an invalid command line, 3 if the lab itself
+    ///     failed
     static int run(String... arguments) {
         var line = new CommandLine(new Lab());
-        // One line that names the option and what was expected; the whole help only for those who ask.
+        // Print only the error and a pointer to --help, not the full usage text.
         line.setParameterExceptionHandler((problem, _) -> {
             var err = problem.getCommandLine().getErr();
             err.println(problem.getMessage());

@@ -7,10 +7,10 @@ import java.util.Comparator;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// Rounds, one after the other, until the time is over or a promise is broken. Each [Round] has a cluster of
-/// its own and a seed of its own: the one after that of the round before.
+/// Runs rounds in sequence until the time limit is reached or a guarantee is violated. Each [Round] uses a new cluster
+/// and the previous round's seed plus one.
 ///
-/// Confined to the thread that runs it, but for [#status].
+/// Confined to the thread that runs it, except for [#status].
 public final class Campaign {
     private final Settings settings;
     private final Consumer<String> say;
@@ -23,14 +23,15 @@ public final class Campaign {
         this.say = say;
     }
 
-    /// Runs to the end and gives back a table of what was seen; or throws an [AssertionError] that says which
-    /// promise was broken, or what else went wrong, and where what shows it is. `progress` is told lines that are
-    /// worth reading.
+    /// Runs the campaign and returns a table of its statistics. Progress messages go to `progress`.
+    ///
+    /// @throws AssertionError if a round fails; the message names the violated guarantee or other error, and the
+    ///     evidence directory
     public static String run(Settings settings, Consumer<String> progress) throws IOException, InterruptedException {
         return new Campaign(settings, progress).run();
     }
 
-    /// The same, shown on a terminal.
+    /// Runs the campaign with a status line on the terminal.
     static String run(Settings settings, Progress progress) throws IOException, InterruptedException {
         var campaign = new Campaign(settings, progress::say);
         progress.show(campaign::status);

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab campaign`.
+/// The `bin/lab campaign` command.
 @Command(
         name = "campaign",
         description = "Runs clusters of real processes under continuous load while injecting process, network, disk"
@@ -105,8 +105,8 @@ public final class CampaignCommand implements Callable<Integer> {
         return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
     }
 
-    /// The members start what is built: `bin/lab` has seen to that, and a member that is started again must
-    /// not wait for a compiler.
+    /// Returns the server program with automatic builds disabled. `bin/lab` has already built it, and a restarting
+    /// member must not wait for the compiler.
     private Program program() {
         Program program = Program.named(server).with(Map.of("CETERA_BUILD", "never"));
         try {

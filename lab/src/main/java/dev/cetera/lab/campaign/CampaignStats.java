@@ -70,7 +70,7 @@ record CampaignStats(
         return all;
     }
 
-    /// Of all kinds.
+    /// Returns the total number of faults of all kinds.
     int faultCount() {
         return faults.values().stream().mapToInt(Integer::intValue).sum();
     }

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/// Wall clocks are set forward and back.
+/// Faults that step a member's wall clock forward or backward.
 ///
 /// Confined to the round's thread.
 final class ClockFaults {
@@ -14,7 +14,7 @@ final class ClockFaults {
     private final FaultCluster faultCluster;
     private final Map<Member, FakeTimeClock> clocks;
 
-    /// @param clocks of the members that have one of their own
+    /// Creates the faults for the members that have a fake clock in `clocks`.
     ClockFaults(FaultCluster faultCluster, Map<Member, FakeTimeClock> clocks) {
         this.faultCluster = faultCluster;
         this.clocks = clocks;

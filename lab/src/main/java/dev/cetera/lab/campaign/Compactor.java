@@ -16,12 +16,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.LongSupplier;
 
-/// A client beside those of the workload that compacts when a fault wants it to. What it did belongs into the
-/// history.
+/// An extra client that sends compactions on behalf of faults. Its calls must be merged into the workload's history.
 ///
-/// Guarded by itself.
+/// Guarded by its own monitor.
 final class Compactor {
-    /// Of our clients; those of a workload count from 0.
+    /// The first client ID used here. The workload's client IDs start at 0.
     private static final int CLIENTS = 1_000_000;
 
     private final LongSupplier newestRevision;
@@ -29,13 +28,13 @@ final class Compactor {
     private final List<Operation> done = new ArrayList<>();
     private int calls;
 
-    /// @param newestRevision that is known of
+    /// Creates a compactor. `newestRevision` supplies the latest known revision.
     Compactor(LongSupplier newestRevision, Random random) {
         this.newestRevision = newestRevision;
         this.random = random;
     }
 
-    /// Asks `member` to compact at some recent revision, and doesn't wait for the answer.
+    /// Sends `member` a compaction at a random recent revision, without waiting for the response.
     synchronized void compact(Channel member, String name) {
         long newest = newestRevision.getAsLong();
         if (newest < 2) {
@@ -63,7 +62,7 @@ final class Compactor {
 
                     @Override
                     public void onFailure(Throwable error) {
-                        // It may have been done or not: that is what stands there already.
+                        // The operation is already recorded with an unknown outcome.
                     }
                 },
                 MoreExecutors.directExecutor());
@@ -74,7 +73,7 @@ final class Compactor {
         done.set(place, called.with(System.nanoTime(), new Outcome.Answered(response)));
     }
 
-    /// `history` with what was done here, all of it in the order of the calls.
+    /// Returns `history` merged with this client's operations, ordered by call time.
     synchronized History into(History history) {
         var all = new ArrayList<>(history.operations());
         all.addAll(done);

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Disks run full, and an operator gives them space again. Meanwhile a member may stop or refuse, whatever it
-/// likes best; but what was acknowledged stays.
+/// Faults that fill a member's disk and later free the space. While the disk is full the member may exit or reject
+/// requests, but it must not lose acknowledged writes.
 ///
 /// Confined to the round's thread.
 final class DiskFaults {
@@ -22,7 +22,7 @@ final class DiskFaults {
     private final FaultCluster faultCluster;
     private final Map<Member, SmallDisk> disks;
 
-    /// @param disks of the members that have a small one
+    /// Creates the faults for the members that have a small disk in `disks`.
     DiskFaults(FaultCluster faultCluster, Map<Member, SmallDisk> disks) {
         this.faultCluster = faultCluster;
         this.disks = disks;
@@ -47,7 +47,7 @@ final class DiskFaults {
             if (faultCluster.random().nextBoolean()) {
                 faultCluster.note("kill " + victim.name());
                 faultCluster.kill(victim);
-                // It may fail to start as well.
+                // The restart may fail too, since the disk is still full.
                 faultCluster.revive(victim);
                 faultCluster.anyWhile(4000);
             }
@@ -56,7 +56,7 @@ final class DiskFaults {
         }
         boolean ended = !victim.alive();
         faultCluster.note("space again for " + victim.name() + (ended ? ", which has ended" : ""));
-        // It may have been started since; and what it met may end it a moment later, too.
+        // Allow an exit again: a restart clears the allowance, and the disk error may still stop the member shortly.
         faultCluster.excuse(victim);
         if (!ended && faultCluster.random().nextBoolean()) {
             faultCluster.stop(victim);
@@ -65,8 +65,8 @@ final class DiskFaults {
         disarm();
     }
 
-    /// As an operator would, once there is space again. When nobody can be asked now, it is done once all has
-    /// healed.
+    /// Disarms all alarms, as an operator would after freeing space. If no member responds, the round disarms them
+    /// during recovery.
     private void disarm() {
         for (Member member : faultCluster.cluster().running()) {
             try {
@@ -79,7 +79,9 @@ final class DiskFaults {
         }
     }
 
-    /// Fails like a call does.
+    /// Disarms all alarms through the given connection.
+    ///
+    /// @throws StatusRuntimeException if a call fails
     static void disarm(RawConnection rawConnection) {
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         var raised = maintenance

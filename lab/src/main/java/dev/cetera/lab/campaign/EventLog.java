@@ -22,14 +22,14 @@ final class EventLog implements AutoCloseable {
     private final Map<String, Integer> faults = new TreeMap<>();
     private final Set<String> current = new HashSet<>();
 
-    /// @param beginNanos moment from which on times count, of [System#nanoTime]
+    /// Opens the log. Timestamps are relative to `beginNanos`, a [System#nanoTime] value.
     EventLog(Path file, long beginNanos, Consumer<String> say) throws IOException {
         this.file = new PrintWriter(Files.newBufferedWriter(file, StandardCharsets.UTF_8));
         this.beginNanos = beginNanos;
         this.say = say;
     }
 
-    /// A fault's own words: what it does to whom.
+    /// Logs a timestamped event.
     synchronized void note(String what) {
         String line = String.format(Locale.ROOT, "%8.2f s  %s", (System.nanoTime() - beginNanos) / 1e9, what);
         file.println(line);
@@ -46,12 +46,12 @@ final class EventLog implements AutoCloseable {
         current.remove(fault);
     }
 
-    /// What goes wrong just now.
+    /// Returns the names of the active faults.
     synchronized String current() {
         return String.join(" + ", current);
     }
 
-    /// How often which fault happened.
+    /// Returns how often each fault was injected, by name.
     synchronized Map<String, Integer> faults() {
         return Map.copyOf(faults);
     }

@@ -18,14 +18,14 @@ final class FakeTimeClock {
     private final Path library;
     private final Path file;
 
-    /// What the clock is off is kept at `file`.
+    /// Creates a clock with offset zero. The offset is stored in `file`.
     FakeTimeClock(Path library, Path file) throws IOException {
         this.library = library;
         this.file = file;
         set(0);
     }
 
-    /// Where libfaketime is; null where it is not installed.
+    /// Returns the path of libfaketime, or null if it is not installed.
     static @Nullable Path library() throws IOException {
         for (Path root : List.of(Path.of("/usr/lib"), Path.of("/usr/local/lib"))) {
             if (!Files.isDirectory(root)) {
@@ -46,24 +46,24 @@ final class FakeTimeClock {
         return null;
     }
 
-    /// The same program with this clock.
+    /// Returns `program` configured to use this clock.
     Program of(Program program) {
         return program.with(Map.of(
                 "LD_PRELOAD",
                 library.toString(),
                 "FAKETIME_TIMESTAMP_FILE",
                 file.toString(),
-                // Looked at once a second: each look at the clock would read the file otherwise.
+                // Cache the offset for one second; otherwise every clock read would read the file.
                 "FAKETIME_CACHE_DURATION",
                 "1",
                 "FAKETIME_DONT_FAKE_MONOTONIC",
                 "1",
-                // Else waits of a JVM end too early.
+                // With this workaround enabled, timed waits in the JVM return too early.
                 "FAKETIME_FORCE_MONOTONIC_FIX",
                 "0"));
     }
 
-    /// By how many seconds it is ahead of the real time, from about now on.
+    /// Sets the offset from real time, in seconds. The process picks it up within about a second.
     void set(long seconds) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".next");
         Files.writeString(next, String.format("%+d%n", seconds));

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 
-/// One kind of trouble.
+/// A kind of fault.
 ///
-/// @param share how often it happens, as a part of the sum of all shares
+/// @param share the weight of this fault in the random selection
 record Fault(String name, int share, Action deed) {
     /// Injects the fault and then removes it. Members that it leaves stopped are restarted elsewhere.
     @FunctionalInterface

@@ -29,9 +29,9 @@ final class FaultCluster {
     private final Random random;
     private final int startMillis;
     private final Map<Member, Program> programs = new HashMap<>();
-    /// Dead by our hand, or excused.
+    /// The members that may be down: those killed or stopped on purpose, and those passed to [#excuse].
     private final Set<Member> killed = new HashSet<>();
-    /// Held by whoever changes the network.
+    /// Held while a fault changes the network conditions.
     private final Lock networkTurn = new ReentrantLock();
 
     FaultCluster(
@@ -71,7 +71,7 @@ final class FaultCluster {
         return random;
     }
 
-    /// How long it took until all members served when they were started together.
+    /// Returns how long the initial cluster start took, until all members were serving.
     int startMillis() {
         return startMillis;
     }
@@ -80,20 +80,20 @@ final class FaultCluster {
         eventLog.note(what);
     }
 
-    /// All of them, in any order.
+    /// Returns all members in random order.
     List<Member> shuffled() {
         var all = new ArrayList<>(cluster.members());
         Collections.shuffle(all, random);
         return all;
     }
 
-    /// The leader about as often as not, if there is one.
+    /// Returns the leader with probability 1/2 if there is one, and otherwise a random member.
     Member victim() {
         Member leader = leaderMonitor.leader();
         return leader != null && random.nextBoolean() ? leader : shuffled().getFirst();
     }
 
-    /// Somebody who doesn't lead, as far as is known.
+    /// Returns a random member other than the last observed leader.
     Member follower() {
         @Nullable Member leader = leaderMonitor.leader();
         return shuffled().stream()
@@ -102,7 +102,7 @@ final class FaultCluster {
                 .orElseThrow();
     }
 
-    /// SIGKILL; does nothing when it is dead by our hand already.
+    /// Sends SIGKILL. Does nothing if the member is already down as expected.
     void kill(Member member) throws InterruptedException {
         if (runs(member)) {
             leaderMonitor.goes(member);
@@ -111,7 +111,7 @@ final class FaultCluster {
         }
     }
 
-    /// SIGTERM; waits for the end.
+    /// Sends SIGTERM and waits for the process to exit.
     void stop(Member member) throws InterruptedException {
         if (runs(member)) {
             leaderMonitor.goes(member);
@@ -120,7 +120,7 @@ final class FaultCluster {
         }
     }
 
-    /// Starts what is dead again.
+    /// Restarts all members that are down.
     void revive() throws IOException, InterruptedException {
         for (Member member : cluster.members()) {
             revive(member);
@@ -134,7 +134,9 @@ final class FaultCluster {
         }
     }
 
-    /// False when it is dead by our hand, or with an [excuse][#excuse]. Fails when it has ended by itself.
+    /// Returns whether the member's process is alive.
+    ///
+    /// @throws AssertionError if it exited without having been killed, stopped or passed to [#excuse]
     private boolean runs(Member member) throws InterruptedException {
         boolean alive = member.alive();
         if (!alive && !killed.contains(member)) {
@@ -152,12 +154,12 @@ final class FaultCluster {
         return program;
     }
 
-    /// The next end of `member`, or the one that has been, is no fault of its own.
+    /// Allows `member` to exit, or to have exited, without failing the round. Applies until its next restart.
     void excuse(Member member) {
         killed.add(member);
     }
 
-    /// Waits until all members serve; false when they don't in time.
+    /// Waits until all members are healthy. Returns false on timeout.
     boolean becomesHealthy(long timeoutNanos) throws InterruptedException {
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < timeoutNanos) {
@@ -180,7 +182,7 @@ final class FaultCluster {
         }
     }
 
-    /// Waits for any time up to `mostMillis`.
+    /// Sleeps for a random time of up to `mostMillis`.
     void anyWhile(int mostMillis) throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(random.nextInt(mostMillis + 1));
     }

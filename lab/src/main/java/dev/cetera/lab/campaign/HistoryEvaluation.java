@@ -28,7 +28,8 @@ final class HistoryEvaluation {
         this.timeTolerance = timeTolerance;
     }
 
-    /// Throws a [dev.cetera.lab.check.Violation] when a promise was broken.
+    /// Checks the history and returns the round's statistics. Throws a [dev.cetera.lab.check.Violation] if a
+    /// guarantee was violated.
     CampaignStats tale(
             OutcomeCounts calls, Map<String, Integer> faults, List<Duration> elections, int compared, int snapshots) {
         Linearization linearization = Checks.check(history, timeTolerance);
@@ -55,7 +56,7 @@ final class HistoryEvaluation {
                 snapshots);
     }
 
-    /// Between two acknowledged writes, by the times of their acknowledgements.
+    /// Returns the gaps between consecutive write acknowledgements that exceed the election timeout.
     private List<Duration> outages() {
         long[] acknowledged = history.operations().stream()
                 .filter(HistoryEvaluation::isWrite)

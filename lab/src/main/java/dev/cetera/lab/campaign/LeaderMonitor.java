@@ -114,13 +114,13 @@ final class LeaderMonitor implements AutoCloseable {
         calmUntil = begin;
     }
 
-    /// Who led a moment ago; null when nobody did as far as could be seen.
+    /// Returns the leader found by the last poll, or null if it found none.
     synchronized @Nullable Member leader() {
         Observation seen = observation;
         return seen == null ? null : seen.leader();
     }
 
-    /// Waits until another one than `member` leads; null when none does in time.
+    /// Waits for a leader other than `member` and returns it. Returns null on timeout.
     synchronized @Nullable Member awaitLeaderBut(Member member, long timeoutNanos) throws InterruptedException {
         long begin = System.nanoTime();
         while (observation == null || observation.leader() == member) {
@@ -133,12 +133,12 @@ final class LeaderMonitor implements AutoCloseable {
         return observation.leader();
     }
 
-    /// The newest revision that a member has named.
+    /// Returns the highest revision that any member has reported.
     synchronized long revision() {
         return revision;
     }
 
-    /// `member` was killed or frozen right now: if it leads, there will be an election.
+    /// Records that `member` is being killed, stopped or frozen. If it is the leader, this starts the election timer.
     synchronized void goes(Member member) {
         if (calm != null && calm.leader() == member) {
             gone = member;
@@ -146,7 +146,7 @@ final class LeaderMonitor implements AutoCloseable {
         }
     }
 
-    /// When leaders may have changed, until now.
+    /// Returns the intervals so far in which the leader may have changed.
     synchronized List<ElectionWindow> upheavals() {
         var all = new ArrayList<>(upheavals);
         if (observation == null) {
@@ -155,7 +155,7 @@ final class LeaderMonitor implements AutoCloseable {
         return all;
     }
 
-    /// How long it took from the end of a leader until another one led.
+    /// Returns the times from the loss of a leader until another member took over.
     synchronized List<Duration> elections() {
         return List.copyOf(elections);
     }

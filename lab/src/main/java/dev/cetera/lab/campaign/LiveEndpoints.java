@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
 final class LiveEndpoints implements Endpoints, AutoCloseable {
     private static final int CONNECTIONS = 2;
 
-    /// A connection that has gone silent is given up after both; the members allow a sign of life each 5 s.
+    /// The keepalive ping interval; members permit one ping every 5 s. An unresponsive connection is closed after
+    /// this interval plus the keepalive timeout.
     private static final long KEEP_ALIVE_SECONDS = 6;
 
     private static final long KEEP_ALIVE_PATIENCE_SECONDS = 3;
 
-    /// One of so many calls goes to a member that is not connected.
+    /// The odds, as one in this many, that a randomly picked connection is used although it is not connected.
     private static final int RECKLESS = 20;
 
     private static final int LARGEST_ANSWER = 64 << 20;
@@ -33,7 +34,7 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
 
     private final List<Connection> ways = new ArrayList<>();
 
-    /// All callbacks come through `stage`.
+    /// Creates the connections. All callbacks run on `stage`.
     LiveEndpoints(List<Member> members, Executor stage) {
         for (Member member : members) {
             for (int i = 0; i < CONNECTIONS; i++) {
@@ -49,8 +50,8 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
         }
     }
 
-    /// Mostly one that is connected. A call to a member that is down fails at once and says nothing, but
-    /// leaves open whether it was done: a handful of them is enough.
+    /// Returns a random endpoint, usually a connected one. A call to a member that is down fails immediately and
+    /// only adds an unknown outcome to the history, so a few such calls suffice.
     @Override
     public @Nullable Endpoint any(Random random) {
         Connection connection = ways.get(random.nextInt(ways.size()));
@@ -66,7 +67,7 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
     private static boolean isConnected(Connection connection) {
         ConnectivityState state = connection.channel().getState(true);
         if (state == ConnectivityState.TRANSIENT_FAILURE) {
-            // Tried again at once, not when gRPC's growing back-off allows.
+            // Reconnect immediately instead of waiting for gRPC's exponential backoff.
             connection.channel().resetConnectBackoff();
         }
         return state == ConnectivityState.READY;

@@ -20,7 +20,7 @@ final class LiveScheduler implements Scheduler, AutoCloseable {
 
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-    /// Runs everything in this stage's thread.
+    /// Returns an executor that runs tasks on the scheduler's thread.
     Executor executor() {
         return what -> thread.execute(() -> run(what));
     }
@@ -43,9 +43,9 @@ final class LiveScheduler implements Scheduler, AutoCloseable {
         }
     }
 
-    /// Asks something in this stage's thread.
+    /// Runs a task on the scheduler's thread and returns its result.
     ///
-    /// @throws IllegalStateException when something that ran there before has failed
+    /// @throws IllegalStateException if this task or an earlier one failed
     <T> T ask(Callable<T> what) throws InterruptedException {
         try {
             T answer = thread.submit(what).get();
@@ -59,7 +59,7 @@ final class LiveScheduler implements Scheduler, AutoCloseable {
         }
     }
 
-    /// What is still to come will not.
+    /// Stops the thread and discards all pending tasks.
     @Override
     public void close() {
         thread.shutdownNow();

@@ -18,7 +18,7 @@ final class NetworkFaultInjector implements AutoCloseable {
     private final Thread thread;
     private volatile @Nullable Throwable failure;
 
-    /// @param random its own
+    /// Starts the injector's thread. `random` must not be shared with other threads.
     NetworkFaultInjector(FaultCluster faultCluster, EventLog eventLog, Random random, int electionMillis) {
         this.faultCluster = faultCluster;
         this.eventLog = eventLog;
@@ -54,7 +54,7 @@ final class NetworkFaultInjector implements AutoCloseable {
         }
     }
 
-    /// Ends the fault of the moment, too: everything is fair again.
+    /// Stops the thread, ends the active fault and restores all links.
     @Override
     public void close() {
         thread.interrupt();

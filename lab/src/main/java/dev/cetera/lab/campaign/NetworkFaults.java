@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/// What happens to the network between members, and between them and their clients. Each fault lasts for a
-/// while, and then its conditions are fair again; half of those that held bytes back let go of them then, the
-/// others end the connections.
+/// Network faults between members, and between members and clients. Each fault lasts a random time and then restores
+/// the links. A fault that withheld bytes then either delivers them or resets the connections, with equal probability.
 ///
-/// Confined to a thread of its own: the network goes wrong while processes do.
+/// Confined to the injector's thread, so that network faults overlap with process faults.
 final class NetworkFaults {
     private final Network network;
     private final EventLog eventLog;
@@ -59,7 +58,7 @@ final class NetworkFaults {
         eventLog.note("answers of " + member + " to clients are lost");
         network.set(member, CLIENTS, Conditions.SILENT);
         wait(3000);
-        // The requests have arrived; what came of them nobody will tell.
+        // The requests have arrived; the reset discards their responses.
         network.reset(CLIENTS, member);
         network.set(member, CLIENTS, Conditions.FAIR);
     }
@@ -128,7 +127,7 @@ final class NetworkFaults {
         for (String member : members) {
             lanes.addAll(around(List.of(member)));
         }
-        // Half an election timeout, there and back: elections happen, and succeed now and then.
+        // A round trip takes up to half an election timeout, so elections occur and sometimes succeed.
         last("messages take long", lanes, delay(electionMillis / 4), 6 * electionMillis);
     }
 
@@ -195,7 +194,7 @@ final class NetworkFaults {
         return List.of(new DirectedLink(one, other), new DirectedLink(other, one));
     }
 
-    /// All lanes between `inside` and the other members. Callers that don't say who they are count as outside.
+    /// Returns all links between `inside` and the other members. Unidentified peers count as outside.
     private List<DirectedLink> around(List<String> inside) {
         var lanes = new ArrayList<DirectedLink>();
         for (String member : inside) {

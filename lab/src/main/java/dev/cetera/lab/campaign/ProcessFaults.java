@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// What happens to processes: they are killed, stopped and frozen, alone and together, and killed again right
-/// after they were started, or while they are busy with something delicate.
+/// Faults that kill, stop or freeze one or several members. Members are also killed right after a restart, and during a
+/// compaction or defragmentation.
 ///
 /// Confined to the round's thread.
 final class ProcessFaults {

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Tells how far a campaign is: on a terminal one line below the others that is written again and again,
-/// elsewhere the same as a line of its own now and then.
+/// Displays a campaign's progress. On a terminal, a status line below the other output is redrawn in place; otherwise
+/// the status is printed periodically as a normal line.
 ///
-/// Guarded by itself; has a thread of its own.
+/// Guarded by its own monitor; redraws on its own thread.
 final class Progress implements AutoCloseable {
     private final PrintStream out;
     private final boolean terminal;
@@ -32,7 +32,7 @@ final class Progress implements AutoCloseable {
         return progress;
     }
 
-    /// What the status line shows from now on.
+    /// Sets the source of the status line.
     synchronized void show(Supplier<String> newStatus) {
         status = newStatus;
     }
@@ -59,7 +59,7 @@ final class Progress implements AutoCloseable {
         out.flush();
     }
 
-    /// A line that stays.
+    /// Prints a permanent line above the status line.
     synchronized void say(String line) {
         erase();
         out.println(line);
@@ -76,7 +76,7 @@ final class Progress implements AutoCloseable {
         }
     }
 
-    /// Nothing more from here; the status line is gone.
+    /// Stops the thread and erases the status line.
     @Override
     public void close() {
         thread.interrupt();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 
-/// A [CampaignStats] as a table.
+/// Formats [CampaignStats] as a table.
 final class Report {
     private Report() {}
 

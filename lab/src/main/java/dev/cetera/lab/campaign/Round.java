@@ -27,31 +27,30 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One cluster from its founding to its end: clients use it without pause while everything fails; then all is
-/// well again, and everything must get done; then what the clients were told and what the members hold is held
-/// against the promises.
+/// One cluster, from bootstrap to shutdown. Clients send requests continuously while faults are injected. Then the
+/// faults are removed and all calls must complete. Finally the history and the members' backends are checked against
+/// the guarantees.
 ///
-/// Confined to the thread that runs it, which is the one that strikes processes and machines; [NetworkFaultInjector]
-/// troubles the network meanwhile.
+/// Confined to the thread that runs it, which injects the process and machine faults. [NetworkFaultInjector] injects
+/// network faults concurrently.
 final class Round {
-    /// Snapshots and log compaction are part of the trial.
+    /// The `--snapshot-count`, low enough that a round exercises snapshots and log compaction.
     private static final int SNAPSHOT_COUNT = 1000;
 
     private static final Duration CALL = Duration.ofSeconds(5);
 
-    /// In which a member that has nothing to do writes down what it has applied; etcd and ours do ten times a
-    /// second.
+    /// How long to wait for an idle member to commit its backend. Both etcd and Cetera commit every 100 ms.
     private static final long COMMIT_MILLIS = 1000;
 
-    /// Clocks of processes on one machine run alike. They share its processors, too, with all that runs here:
-    /// what a leader does in time may come late.
+    /// The tolerated clock drift. Processes on one machine share a clock, but they also compete for its CPUs, so a
+    /// leader may act late.
     private static final double CLOCK_RATE = 0.02;
 
     private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    /// How long clients go on when all is well again. Members answer every call, if only to say that its time is
-    /// over; one that is forgotten stays open, and is noticed.
+    /// How long clients keep running after recovery. Members must respond to every call, at least with a timeout
+    /// error; a call that a member has lost stays pending and is detected.
     private static final long PEACE_MILLIS = 5000;
 
     private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -59,7 +58,7 @@ final class Round {
 
     private final Settings settings;
     private final Path directory;
-    /// Of the faults; the clients have their own, so that neither's plan depends on the other's.
+    /// The random source for faults. Clients have a separate one, so that the two sequences are independent.
     private final Random random;
 
     private final Random clientsRandom;
@@ -80,9 +79,11 @@ final class Round {
         this.eventLog = new EventLog(directory.resolve("events.txt"), System.nanoTime(), say);
     }
 
-    /// Gives back what was seen, or throws an [AssertionError] that says which promise was broken, or what else
-    /// went wrong; then all that shows it is in `directory`. Meanwhile `say` gets a line for each event, and
-    /// `status` twice a second what is going on.
+    /// Runs a round and returns its statistics. `log` receives a line for each event, and `status` the current
+    /// status twice a second.
+    ///
+    /// @throws AssertionError if a guarantee was violated or another error occurred; the evidence is then in
+    ///     `directory`
     static CampaignStats run(
             Settings settings, long seed, Path directory, Consumer<String> say, Consumer<String> status)
             throws IOException, InterruptedException {
@@ -101,8 +102,8 @@ final class Round {
         }
     }
 
-    /// Ctrl-C ends the members, too, and that breaks no promise: whoever notices it then waits for the end of this
-    /// JVM. One that is about to end takes no more hooks.
+    /// Blocks if the JVM is shutting down. Ctrl-C also terminates the members, which must not be reported as a
+    /// violation. Shutdown is detected by the JVM's refusal to register a hook.
     private static void awaitEndAfterCtrlC() throws InterruptedException {
         try {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {}));
@@ -111,7 +112,7 @@ final class Round {
         }
     }
 
-    /// As far as there is room for it: what was wrong is told in any case.
+    /// Saves the evidence, disk space permitting. The failure is reported even if saving fails.
     private void keepEvidence(Throwable broken) {
         try {
             new FailureArtifacts(directory).keep(broken, history);
@@ -177,7 +178,8 @@ final class Round {
                         snapshots(faultCluster.cluster()));
     }
 
-    /// Half of all clusters or so have small disks, and half have clocks of their own, where that can be.
+    /// Gives the members small disks and fake clocks, each in about half of all rounds if the machine supports it.
+    /// Returns each member's program.
     private Map<Member, Program> equip(Cluster cluster) throws IOException, InterruptedException {
         boolean small = random.nextBoolean() && settings.means().contains(Settings.Capability.DISKS);
         boolean timed = random.nextBoolean() && settings.means().contains(Settings.Capability.CLOCKS);
@@ -199,7 +201,7 @@ final class Round {
 
     private Profile profile() {
         Profile usual = Profile.usual(clientsRandom).withOperators();
-        // Real time is dear: more is done in less of it than in the simulator.
+        // Real time is expensive, so the load is denser than in the simulator.
         var dense = new Profile(
                 usual.clients() + 2,
                 usual.watchers(),
@@ -221,7 +223,7 @@ final class Round {
         return settings.program().name().equals("cetera");
     }
 
-    /// In the clients' thread.
+    /// Reports the status and reschedules itself. Runs on the clients' thread.
     private void beat(LiveScheduler stage, Workload workload, int before) {
         var total = workload.tally().total();
         int calls = total.answered() + total.refused() + total.unknown();
@@ -237,21 +239,21 @@ final class Round {
         faults.addAll(new SnapshotFaults(faultCluster).all());
         faults.addAll(new DiskFaults(faultCluster, disks).all());
         faults.addAll(new ClockFaults(faultCluster, clocks).all());
-        // Something to lose.
+        // Let the clients write some data before the first fault.
         faultCluster.anyWhile(2000);
         long begin = System.nanoTime();
         try (var _ = new NetworkFaultInjector(
                 faultCluster, eventLog, new Random(random.nextLong()), settings.electionMillis())) {
             while (System.nanoTime() - begin < settings.round().toNanos()) {
-                // Who has ended since the last fault is no victim of the next one.
+                // Restart members that exited since the last fault, so that the next fault finds them running.
                 faultCluster.revive();
                 Fault fault = Fault.any(faults, random);
                 eventLog.begins(fault.name());
                 fault.deed().happen();
                 eventLog.ends(fault.name());
                 if (random.nextInt(4) > 0) {
-                    // On a busy machine members take a while to come up: most faults are to strike them later than
-                    // that.
+                    // Members start slowly on a busy machine, and most faults should hit members that are already
+                    // serving.
                     var _ = faultCluster.becomesHealthy(RECOVERY_NANOS);
                 }
                 faultCluster.anyWhile(3000);
@@ -259,7 +261,7 @@ final class Round {
         }
     }
 
-    /// No more troubles; everybody is there again, and serves.
+    /// Restarts the members that are down, waits until all are healthy and disarms any alarms.
     private void heal(FaultCluster faultCluster) throws IOException, InterruptedException {
         eventLog.note("all is well again");
         faultCluster.revive();
@@ -271,21 +273,22 @@ final class Round {
             DiskFaults.disarm(cluster.direct(cluster.leader()));
             return true;
         });
-        // So that the clients see it healthy, too.
+        // Give the clients time to reconnect.
         TimeUnit.SECONDS.sleep(1);
     }
 
-    /// Lets everything that is under way end, and gives back the history of all.
+    /// Waits for all calls and watches to complete, and returns the full history.
     private History settled(LiveScheduler stage, Workload workload, Compactor compactor) throws InterruptedException {
         stage.in(0, workload::goOnInPeace);
         TimeUnit.MILLISECONDS.sleep(PEACE_MILLIS);
         stage.in(0, workload::end);
         Await.await("every call has its outcome", Cluster.PATIENCE, () -> stage.ask(workload::isIdle));
         if (!isCetera()) {
-            // Nobody says when a watch has been told of everything.
+            // etcd does not signal when a watch has received all events.
             TimeUnit.SECONDS.sleep(2);
         }
-        // Settled when it is taken: a lease that ends may bring news to some watches before others, at any time.
+        // Check and capture in one task: at any time, an expiring lease can deliver events to some watches before
+        // others.
         var settled = new ArrayList<History>();
         Await.await(
                 "every watch runs and has been told of everything",
@@ -296,9 +299,9 @@ final class Round {
         return compactor.into(settled.getFirst());
     }
 
-    /// Kills all members once they have applied and written down the same, and compares their databases. Gives
-    /// back how many were found to be the same as another one. Those that a lease ended after all differ in
-    /// their index, and are not compared.
+    /// Kills all members once they have applied and committed the same entries, and compares their backends.
+    /// Returns how many matched another one. A late lease expiry can leave members at different indexes; those are
+    /// not compared.
     private int compared(FaultCluster faultCluster) throws IOException, InterruptedException {
         Cluster cluster = faultCluster.cluster();
         var last = new AtomicLong();

@@ -5,16 +5,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 
-/// What a campaign is to do. Immutable.
+/// The configuration of a campaign. Immutable.
 ///
-/// @param length          no round begins after it, but for the first one
-/// @param round           how long faults happen in a round; what heals and is looked at afterwards comes on
-///     top
-/// @param electionTimeout of the members
-/// @param seed            of the first round
-/// @param directory       for data and logs of the members
-/// @param means           what can be done here
-/// @param leavings        what becomes of the files of rounds in which all promises were kept
+/// @param length the time after which no new round starts; the first round always runs
+/// @param round the duration of fault injection in each round, excluding recovery and checks
+/// @param electionTimeout the members' election timeout
+/// @param seed the seed of the first round
+/// @param directory the directory for the members' data and logs
+/// @param means the optional kinds of fault injection that are enabled
+/// @param leavings whether to keep the files of rounds that passed
 public record Settings(
         Program program,
         int members,
@@ -27,9 +26,9 @@ public record Settings(
         FileRetention leavings) {
     /// A kind of fault injection that only some machines support.
     public enum Capability {
-        /// File systems can be mounted: disks run full.
+        /// Full disks. Requires permission to mount file systems.
         DISKS,
-        /// Processes can be lied to about the time of the day: clocks are set.
+        /// Wall-clock steps. Requires libfaketime.
         CLOCKS
     }
 
@@ -47,7 +46,7 @@ public record Settings(
         return Math.toIntExact(electionTimeout.toMillis());
     }
 
-    /// The command that tries the round of `seed` again.
+    /// Returns the command that replays the round with the given seed.
     String again(long roundSeed) {
         return "bin/lab campaign --seed " + roundSeed + " --members " + members + " --server " + program.name()
                 + " --round " + round.toSeconds() + " --election-timeout " + electionTimeout.toMillis();

@@ -13,12 +13,11 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 
-/// A file system in memory, mounted in a directory, that can be full. For this, the process must be allowed to
-/// mount.
+/// A small tmpfs that can be filled up. Requires permission to mount file systems.
 ///
-/// Confined to its owner's thread. Unmounted at the end of this JVM at the latest.
+/// Confined to its owner's thread. Unmounted on JVM exit at the latest.
 final class SmallDisk implements AutoCloseable {
-    /// Two segments of a write-ahead log at their full size, and a bit of everything else.
+    /// Enough for two full WAL segments and a member's other files.
     private static final String SIZE = "size=192m";
 
     private static final int BLOCK = 64 << 10;
@@ -34,7 +33,7 @@ final class SmallDisk implements AutoCloseable {
         this.atTheEnd = new Thread(this::unmount, "unmount " + directory);
     }
 
-    /// Whether this machine lets us mount, tried in `directory`.
+    /// Returns whether this process can mount file systems, by trying it under `directory`.
     static boolean possible(Path directory) throws IOException, InterruptedException {
         Path trial = Files.createDirectories(directory.resolve("mount"));
         try {
@@ -68,7 +67,7 @@ final class SmallDisk implements AutoCloseable {
                 .waitFor();
     }
 
-    /// Fills it up to the last byte.
+    /// Uses up all free space.
     void fill() throws IOException {
         try (FileChannel file = FileChannel.open(
                 ballast, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
@@ -83,12 +82,13 @@ final class SmallDisk implements AutoCloseable {
         }
     }
 
-    /// Gives the space back that [#fill] took.
+    /// Releases the space that [#fill] used.
     void free() throws IOException {
         Files.deleteIfExists(ballast);
     }
 
-    /// Moves what is in it to the disk below, under the same path. Nobody may use it any more.
+    /// Unmounts the tmpfs and preserves its contents on the underlying disk, at the same path. It must no longer be
+    /// in use.
     void keep() throws IOException {
         Path copy = directory.resolveSibling(directory.getFileName() + ".kept");
         free();
@@ -127,7 +127,7 @@ final class SmallDisk implements AutoCloseable {
     private void unmount() {
         mounted = false;
         try {
-            // Lazily: at the end of this JVM a member may still have files open.
+            // Unmount lazily: a member may still have files open when the JVM exits.
             int code = run(List.of("umount", "-l", directory.toString()));
             if (code != 0) {
                 throw new IllegalStateException("umount " + directory + " ended with " + code);

@@ -17,11 +17,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A member lags so far behind that it needs a snapshot, and then something happens to that.
+/// Faults that make a follower lag until it needs a snapshot, and then disrupt the transfer.
 ///
 /// Confined to the round's thread.
 final class SnapshotFaults {
-    /// More than any member keeps for those that lag, and what it lets gather before it makes a snapshot.
+    /// More than the entries that a member retains for slow followers plus its snapshot count.
     private static final int ENTRIES = 5_000 + 1_500;
 
     private static final int IN_FLIGHT = 256;
@@ -62,7 +62,7 @@ final class SnapshotFaults {
             int filled = fill(receiver);
             faultCluster.note(receiver.name() + " is down and lags by " + filled + " entries");
             int seen = faultCluster.network().snapshotsTo(receiver.name());
-            // Slow enough to be hit in its middle; the first one is broken off.
+            // Throttle the transfer so that a fault can hit it midway, and abort it after a random byte count.
             var slow = Conditions.FAIR
                     .withRate(100_000 + faultCluster.random().nextInt(900_000))
                     .withSnapshotsBrokenAfter(1 + faultCluster.random().nextInt(150_000));
@@ -101,8 +101,8 @@ final class SnapshotFaults {
         }
     }
 
-    /// Many entries that change nothing: transactions that would write if what is never true were. Gives back
-    /// how many were answered.
+    /// Grows the raft log without changing any key, using write transactions whose comparison always fails. Returns
+    /// the number of responses.
     private int fill(Member but) throws InterruptedException {
         Member through = faultCluster.watchman().awaitLeaderBut(but, TimeUnit.SECONDS.toNanos(LEADER_SECONDS));
         if (through == null) {

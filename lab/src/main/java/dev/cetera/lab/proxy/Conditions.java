@@ -1,20 +1,20 @@
 package dev.cetera.lab.proxy;
 
-/// How well bytes get from one end to another. Immutable.
+/// The conditions of one direction of a link. Immutable.
 ///
-/// @param delayNanos     each piece takes at least this long
-/// @param jitterNanos    and at most this much longer; pieces of a connection keep their order
-/// @param bytesPerSecond at most, on each connection
-/// @param snapshotBytes  a connection that carries a snapshot is reset after so many bytes of it
+/// @param delayNanos the minimum delay of each chunk
+/// @param jitterNanos the maximum additional delay; a connection's chunks stay in order
+/// @param bytesPerSecond the rate limit per connection
+/// @param snapshotBytes the number of snapshot bytes after which a connection is reset
 public record Conditions(
         LinkState passage, long delayNanos, long jitterNanos, long bytesPerSecond, long snapshotBytes) {
-    /// Nothing is wrong.
+    /// A link without faults.
     public static final Conditions FAIR = new Conditions(LinkState.OPEN, 0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /// Nothing comes through, and nobody is told.
+    /// A link that withholds all bytes, without signaling an error.
     public static final Conditions SILENT = FAIR.with(LinkState.SILENT);
 
-    /// Connections are reset, those that there are and those to come.
+    /// A link that resets existing and new connections.
     public static final Conditions REFUSED = FAIR.with(LinkState.REFUSED);
 
     /// Whether a link forwards bytes.

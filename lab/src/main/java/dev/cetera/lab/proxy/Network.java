@@ -12,38 +12,37 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// Who may speak to whom, and how well. Everybody to everybody, and well, at first.
+/// The conditions of the links between named endpoints. Initially no link has faults.
 ///
-/// Ends have names. A member's peers are known from what they send; until then, and where a request doesn't
-/// tell, the sender is [#SOMEBODY].
+/// A peer is identified from its requests. Until one of them names its sender, the sender is [#SOMEBODY].
 ///
-/// Guarded by itself.
+/// Guarded by its own monitor.
 public final class Network implements AutoCloseable {
-    /// A sender that hasn't said who it is.
+    /// The name of an unidentified sender.
     public static final String SOMEBODY = "somebody";
 
     private record Pair(String from, String to) {}
 
     private final Map<Pair, Conditions> conditions = new HashMap<>();
-    /// Shared, the rest is guarded: looked up for each piece that passes.
+    /// Endpoint names by member ID. Concurrent, unlike the other fields, because it is read for every chunk.
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private final Set<ProxyConnection> lines = new HashSet<>();
     private final List<Proxy> proxies = new ArrayList<>();
     private final Map<String, Integer> snapshotsTo = new HashMap<>();
     private int broken;
 
-    /// From now on the member that says that its id is `identity`, hexadecimal, goes by `name`.
+    /// Registers `name` for the member whose hexadecimal ID is `identity`.
     public void know(String identity, String name) {
         names.put(identity.toLowerCase(Locale.ROOT), name);
     }
 
-    /// Lets whoever connects to `entrance` speak to the server `to`, at `port` of the loopback address. Each
-    /// connection's first bytes are to say who it is ([PeerRequestInspector]).
+    /// Starts a peer proxy from `entrance` to the server `to`, which listens on the loopback `port`.
+    /// [PeerRequestInspector] identifies the sender of each connection.
     public synchronized Proxy peers(String to, ServerSocket entrance, int port) {
         return proxy(SOMEBODY, to, entrance, port);
     }
 
-    /// The same for those that are all called `from`.
+    /// Starts a client proxy, like [#peers], but attributes every connection to `from`.
     public synchronized Proxy clients(String from, String to, ServerSocket entrance, int port) {
         return proxy(from, to, entrance, port);
     }
@@ -55,7 +54,7 @@ public final class Network implements AutoCloseable {
         return proxy;
     }
 
-    /// From now on, for connections that there are, too.
+    /// Sets the conditions from `from` to `to`, for both existing and new connections.
     public void set(String from, String to, Conditions now) {
         List<ProxyConnection> doomed = List.of();
         synchronized (this) {
@@ -68,19 +67,19 @@ public final class Network implements AutoCloseable {
         doomed.forEach(ProxyConnection::reset);
     }
 
-    /// In both directions.
+    /// Sets the conditions in both directions.
     public void setBetween(String one, String other, Conditions now) {
         set(one, other, now);
         set(other, one, now);
     }
 
-    /// Everything is fair again. Connections that were silent go on with what was held back.
+    /// Removes all faults. Silenced connections resume and deliver their buffered bytes.
     public synchronized void heal() {
         conditions.clear();
         notifyAll();
     }
 
-    /// Resets the connections that there are between the two, whoever made them. What was held back is lost.
+    /// Resets all connections between two endpoints, whichever side opened them. Buffered bytes are lost.
     public void reset(String one, String other) {
         List<ProxyConnection> doomed;
         synchronized (this) {
@@ -95,18 +94,17 @@ public final class Network implements AutoCloseable {
                 .toList();
     }
 
-    /// Snapshots that were begun to be sent to `to`, so far.
+    /// Returns the number of snapshot transfers to `to` started so far.
     public synchronized int snapshotsTo(String to) {
         return snapshotsTo.getOrDefault(to, 0);
     }
 
-    /// Connections that ended in the middle of a snapshot because they were to.
+    /// Returns the number of snapshot transfers that the proxies aborted on purpose.
     public synchronized int snapshotsBroken() {
         return broken;
     }
 
-    /// Waits until more than `seen` snapshots were begun to be sent to `to`. False when there was none in
-    /// time.
+    /// Waits until more than `seen` snapshot transfers to `to` have started. Returns false on timeout.
     public synchronized boolean awaitSnapshot(String to, int seen, long timeoutNanos) throws InterruptedException {
         long begin = System.nanoTime();
         while (snapshotsTo(to) <= seen) {
@@ -123,7 +121,7 @@ public final class Network implements AutoCloseable {
         return conditions.getOrDefault(new Pair(from, to), Conditions.FAIR);
     }
 
-    /// Waits while nothing gets through. Gives back what holds then.
+    /// Blocks while the pipe's link is silent and the connection is open, then returns the current conditions.
     synchronized Conditions awaitOpen(ProxyConnection proxyConnection, Pipe pipe) throws InterruptedException {
         Conditions now = now(pipe.from(), pipe.to());
         while (now.passage() == Conditions.LinkState.SILENT && !proxyConnection.ended()) {
@@ -155,7 +153,7 @@ public final class Network implements AutoCloseable {
         notifyAll();
     }
 
-    /// No connection any more, and no way to make one.
+    /// Closes all proxies and resets all connections.
     @Override
     public void close() throws IOException {
         List<Proxy> doors;

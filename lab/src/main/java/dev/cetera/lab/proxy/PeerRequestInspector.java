@@ -14,7 +14,7 @@ final class PeerRequestInspector {
     private static final String SENDER = "\r\nx-server-from:";
     private static final String SNAPSHOT = "post /raft/snapshot ";
 
-    /// Enough for a header that is cut in two.
+    /// The characters kept from the previous chunk, enough to match a header that spans two chunks.
     private static final int KEPT = 64;
 
     private String before = "";
@@ -27,7 +27,7 @@ final class PeerRequestInspector {
         if (identity != null && snapshot) {
             return;
         }
-        // ISO 8859-1: a character for each byte, whatever it is.
+        // ISO 8859-1 maps every byte to exactly one character.
         String text = before + new String(bytes, 0, length, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
         if (identity == null) {
             int at = text.indexOf(SENDER);
@@ -44,7 +44,7 @@ final class PeerRequestInspector {
         before = text.substring(Math.max(0, text.length() - KEPT));
     }
 
-    /// Member id, hexadecimal, when it was found just now.
+    /// Returns the sender's hexadecimal member ID if it was found since the last call, otherwise null.
     @Nullable
     String newIdentity() {
         String found = fresh;
@@ -52,14 +52,14 @@ final class PeerRequestInspector {
         return found;
     }
 
-    /// True once, when a snapshot has just begun.
+    /// Returns whether a snapshot has started since the last call.
     boolean snapshotBegun() {
         boolean just = begun;
         begun = false;
         return just;
     }
 
-    /// From the first snapshot of the connection on.
+    /// Returns whether a snapshot request has been seen on this connection.
     boolean carriesSnapshot() {
         return snapshot;
     }

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
 final class Pipe {
     private static final int PIECE = 16 << 10;
 
-    /// 4 MiB of a connection are under way at most.
+    /// The queue capacity, which limits the bytes in flight to 4 MiB.
     private static final int PIECES = 256;
 
-    /// Who speaks: the side that made the connection, or the other one.
+    /// The direction of a pipe. Requests flow from the side that opened the connection.
     enum Direction {
         REQUESTS,
         RESPONSES
     }
 
-    /// Bytes, and when they may arrive. Without bytes: the end of the stream.
+    /// A chunk and its earliest delivery time. Null `bytes` marks the end of the stream.
     private record Piece(byte @Nullable [] bytes, long dueNanos) {}
 
     private final Network network;
@@ -37,12 +37,12 @@ final class Pipe {
     private final Thread writer;
     private volatile boolean ended;
 
-    // ---- reading thread only ----
+    // Reader thread only
     private final PeerRequestInspector peerRequestInspector = new PeerRequestInspector();
     private final boolean sniffs;
     private long lastDueNanos = System.nanoTime();
 
-    // ---- writing thread only ----
+    // Writer thread only
     private long snapshotBytes;
 
     Pipe(Network network, ProxyConnection proxyConnection, Socket source, Socket sink, Direction direction) {
@@ -61,12 +61,12 @@ final class Pipe {
         writer.start();
     }
 
-    /// Who speaks on it.
+    /// Returns the name of the sending endpoint.
     String from() {
         return direction == Direction.REQUESTS ? proxyConnection.from() : proxyConnection.to();
     }
 
-    /// Who is spoken to.
+    /// Returns the name of the receiving endpoint.
     String to() {
         return direction == Direction.REQUESTS ? proxyConnection.to() : proxyConnection.from();
     }

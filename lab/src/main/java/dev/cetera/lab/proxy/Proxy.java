@@ -5,9 +5,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/// Stands in front of one port of a server. A server that is down shows as connections that are reset at once.
+/// A TCP proxy in front of one server port. If the server is down, new connections are reset immediately.
 ///
-/// Shared: has a thread of its own that takes connections; see [Network] for what happens to them.
+/// Thread-safe: it accepts connections on its own thread. [Network] controls their conditions.
 public final class Proxy implements AutoCloseable {
     private final Network network;
     private final String from;
@@ -23,7 +23,7 @@ public final class Proxy implements AutoCloseable {
         this.port = port;
     }
 
-    /// Where to connect to.
+    /// Returns the port on which the proxy listens.
     public int entrance() {
         return entrance.getLocalPort();
     }
@@ -59,7 +59,7 @@ public final class Proxy implements AutoCloseable {
         }
     }
 
-    /// Takes no more connections; those that there are go on.
+    /// Stops accepting connections. Existing connections stay open.
     @Override
     public void close() throws IOException {
         entrance.close();

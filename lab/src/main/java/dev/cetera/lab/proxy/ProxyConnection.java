@@ -17,7 +17,7 @@ final class ProxyConnection {
     private volatile boolean ended;
     private final String from;
     private final String to;
-    /// What the caller has said that it is.
+    /// The member ID from the caller's requests, or null until one has been seen.
     private volatile @Nullable String identity;
 
     ProxyConnection(Network network, String from, String to, Socket caller, Socket callee) {
@@ -36,7 +36,8 @@ final class ProxyConnection {
         back.begin();
     }
 
-    /// Who made the connection, as far as is known.
+    /// Returns the name of the endpoint that opened the connection, which is [Network#SOMEBODY] for an unidentified
+    /// peer.
     String from() {
         String said = identity;
         return said == null ? from : network.nameOf(said);
@@ -50,7 +51,7 @@ final class ProxyConnection {
         return (from().equals(one) && to.equals(other)) || (from().equals(other) && to.equals(one));
     }
 
-    /// The caller has said who it is.
+    /// Records the caller's member ID, and resets the connection if that member's link is refused.
     void isFrom(String said) {
         identity = said;
         if (refused()) {
@@ -67,14 +68,14 @@ final class ProxyConnection {
         return ended;
     }
 
-    /// A way has come to its end, and everything on it has arrived.
+    /// Called when a pipe has delivered its end of stream. Closes the connection once both pipes have.
     void wayEnded() {
         if (there.ended() && back.ended()) {
             end();
         }
     }
 
-    /// Both sides are told by a reset.
+    /// Closes both sockets with a TCP reset.
     void reset() {
         linger(caller);
         linger(callee);
@@ -95,12 +96,12 @@ final class ProxyConnection {
         close(socket);
     }
 
-    /// Closing will discard what is not sent, and say so by a reset.
+    /// Sets `SO_LINGER` to zero, so that closing discards unsent data and sends a reset.
     private static void linger(Socket socket) {
         try {
             socket.setSoLinger(true, 0);
         } catch (SocketException closed) {
-            // The other thread was faster: it is as it should be.
+            // Another thread has already closed the socket.
             assert socket.isClosed() : closed;
         }
     }
