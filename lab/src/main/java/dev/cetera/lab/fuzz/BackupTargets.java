@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
 import java.util.zip.DeflaterInputStream;
 import java.util.zip.InflaterInputStream;
 
-/// The log segments of a continuous backup. The offsets are those of `docs/design/backup.md`.
+/// Fuzz targets for the log segments of a continuous backup. The offsets follow `docs/design/backup.md`.
 final class BackupTargets {
     private static final Path DIRECTORY = Path.of("/backup");
     private static final Path SEGMENT = DIRECTORY.resolve("00000001-0000000000000000001.log");
@@ -34,7 +34,7 @@ final class BackupTargets {
 
     private BackupTargets() {}
 
-    /// One segment: listed, read, continued by a recorder, and read again.
+    /// Returns a target that lists and reads one segment, appends to it and reads it again.
     static FuzzTarget segment() throws IOException {
         return FuzzTarget.of(
                         "backup-log",
@@ -43,7 +43,7 @@ final class BackupTargets {
                         BackupTargets::read)
                 .with(BackupTargets::mutateRecords)
                 .repairedBy(BackupTargets::repair)
-                // zlib expands a byte to a thousand at most, and each of the three reads copies that a few times.
+                // zlib expands data by at most about 1000:1, and each of the three reads copies the result a few times.
                 .within(new Budget(8L << 20, 20_000, 2_000));
     }
 
@@ -103,7 +103,7 @@ final class BackupTargets {
         return revisions.size();
     }
 
-    /// Changes the first block's records before compression, and drops the other blocks.
+    /// Mutates the uncompressed records of the first block, and drops the other blocks.
     private static byte[] mutateRecords(byte[] file, Random random) {
         int start = BLOCKS + BLOCK_HEADER;
         byte[] records;

@@ -5,8 +5,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Random;
 
-/// Changes pages of a bolt file: their headers, their elements, where they lead; and makes the checksums of
-/// the two meta pages right again.
+/// Mutates the page headers, elements and child pointers of a bolt file, and repairs the checksums of its two meta
+/// pages.
 ///
 /// ```
 /// header   id u64 | flags u16 | count u16 | overflow u32
@@ -38,7 +38,7 @@ final class BoltPages {
         switch (random.nextInt(8)) {
             case 0 -> copy(changed, at, random.nextInt(pages) * pageSize, pageSize, 0);
             case 1 -> {
-                // As the page that is there says it is, with another one's content.
+                // Keep the page ID, and copy the rest from another page.
                 copy(changed, at, random.nextInt(pages) * pageSize, pageSize, 8);
             }
             case 2 -> header(file, at, random);
@@ -114,7 +114,7 @@ final class BoltPages {
         }
     }
 
-    /// Both checksums as they should be.
+    /// Returns a copy with both meta page checksums recomputed.
     static byte[] repair(byte[] input) {
         byte[] repaired = input.clone();
         var file = ByteBuffer.wrap(repaired).order(ByteOrder.LITTLE_ENDIAN);

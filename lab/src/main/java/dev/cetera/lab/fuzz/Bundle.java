@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 
-/// Several named files, or other parts, in one input.
+/// Packs several named parts, such as files, into one input.
 ///
 /// ```
-/// for each part: length of its name u8 | name | length u32 big-endian | bytes
+/// for each part: name length u8 | name | length u32 big-endian | bytes
 /// ```
-/// Any bytes are a bundle: what a length says beyond the end is cut there.
+///
+/// Any byte sequence is a valid bundle: a length that exceeds the input is truncated.
 record Bundle(List<Part> parts) {
     record Part(String name, byte[] bytes) {}
 
@@ -55,7 +56,8 @@ record Bundle(List<Part> parts) {
         return out.toByteArray();
     }
 
-    /// The parts' contents changed by these, now and then a part's name, number or place.
+    /// Returns a mutation that applies one of `inner` to a random part. Occasionally it removes, copies, renames or
+    /// overwrites the part instead.
     static Mutation within(Mutation... inner) {
         return (input, random) -> {
             var parts = new ArrayList<>(unpack(input).parts);
@@ -90,14 +92,14 @@ record Bundle(List<Part> parts) {
     private static String renamed(String name, Random random) {
         byte[] bytes = name.getBytes(ISO_8859_1);
         if (bytes.length > 0 && random.nextInt(4) != 0) {
-            // Mostly another digit, so that the form stays.
+            // Usually substitute a hex digit, which preserves the file name format.
             bytes[random.nextInt(bytes.length)] = (byte) "0123456789abcdef".charAt(random.nextInt(16));
             return new String(bytes, ISO_8859_1);
         }
         return new String(Havoc.ONCE.apply(bytes, random), ISO_8859_1);
     }
 
-    /// Every part changed in the same way.
+    /// Returns a function that applies `how` to every part.
     static UnaryOperator<byte[]> each(UnaryOperator<byte[]> how) {
         return input -> new Bundle(unpack(input).parts.stream()
                         .map(part -> new Part(part.name, how.apply(part.bytes)))

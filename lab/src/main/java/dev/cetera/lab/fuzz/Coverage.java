@@ -2,16 +2,17 @@ package dev.cetera.lab.fuzz;
 
 import java.util.Arrays;
 
-/// Counts how often each place in the instrumented classes is reached, and remembers what was reached before.
-/// There is one, as the instrumented code can only call something static; one thread hunts at a time, and what
-/// other threads add is lost or counted without harm. Public because whoever hunts is, to the virtual machine,
-/// of another package: one loaded by [InstrumentedClasses].
+/// Counts the hits of each probe in the instrumented classes, and tracks the coverage reached so far.
+///
+/// The state is static, so that instrumented code can reach it. Only one thread fuzzes at a time; racy updates from
+/// other threads are harmless. The class is public because its callers are loaded by [InstrumentedClasses] and so
+/// belong to a different runtime package.
 public final class Coverage {
     private static final int PLACES = 1 << 16;
 
     private static final byte[] COUNTS = new byte[PLACES];
 
-    /// For each place, the numbers of visits seen so far, as bits: 1, 2, 3, 4-7, 8-15, 16-31, 32-127, more.
+    /// For each probe, a bit set of the hit count buckets seen so far: 1, 2, 3, 4-7, 8-15, 16-31, 32-127, 128 and more.
     private static final byte[] SEEN = new byte[PLACES];
 
     private static int reached;
@@ -26,18 +27,19 @@ public final class Coverage {
         }
     }
 
-    /// Another target is hunted.
+    /// Clears the accumulated coverage, before a new target.
     public static void forget() {
         Arrays.fill(SEEN, (byte) 0);
         reached = 0;
     }
 
-    /// Another input is to be read.
+    /// Clears the hit counts, before a new input.
     public static void begin() {
         Arrays.fill(COUNTS, (byte) 0);
     }
 
-    /// Whether anything was reached since [#begin] that was not before, or as often; remembers it.
+    /// Adds the hits since [#begin] to the accumulated coverage. Returns whether they include a new probe or a new
+    /// hit count bucket.
     public static boolean foundMore() {
         boolean more = false;
         for (int i = 0; i < PLACES; i++) {
@@ -54,7 +56,7 @@ public final class Coverage {
         return more;
     }
 
-    /// Places reached at all.
+    /// Returns the number of probes hit at least once.
     public static int reached() {
         return reached;
     }

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
-/// The files of the log and of snapshots.
+/// Fuzz targets for WAL and snapshot files.
 final class DiskTargets {
     private static final Path LOG = Path.of("/member/wal");
     private static final Path SNAPSHOTS = Path.of("/member/snap");
@@ -34,10 +34,10 @@ final class DiskTargets {
 
     private DiskTargets() {}
 
-    // ---- the log ----
+    // WAL
 
-    /// A directory of segments: looked through for snapshots, read, repaired and opened, appended to, read
-    /// again.
+    /// Returns a target for a WAL directory. It lists the snapshot records, reads the WAL, opens it with repair,
+    /// appends an entry and reads it again.
     static FuzzTarget log() throws IOException {
         return FuzzTarget.of(
                         "wal", List.of(writtenLog(3), writtenLog(40)), Set.of(IOException.class), DiskTargets::readLog)
@@ -67,7 +67,7 @@ final class DiskTargets {
         return bundle.pack();
     }
 
-    /// Little of the reserved space is enough.
+    /// Trims most of the segment's preallocated space.
     private static byte[] withoutTail(byte[] segment) {
         int end = segment.length;
         while (end > 0 && segment[end - 1] == 0) {
@@ -80,7 +80,7 @@ final class DiskTargets {
         var disk = new FakeDisk(1);
         disk.createDirectories(dir);
         for (var part : Bundle.unpack(input).parts()) {
-            // A name that no directory could hold says nothing of the reader.
+            // Skip invalid file names, which no real directory can contain.
             var name = part.name();
             if (!name.isEmpty() && name.indexOf('/') < 0 && name.indexOf('\0') < 0 && !name.matches("\\.\\.?")) {
                 disk.put(dir.resolve(name), part.bytes());
@@ -152,9 +152,9 @@ final class DiskTargets {
         }
     }
 
-    // ---- snapshot files ----
+    // Snapshot files
 
-    /// A directory of snapshot files: the newest that can be read, and that one saved again.
+    /// Returns a target for a snapshot directory. It loads the newest readable snapshot, saves it and loads it again.
     static FuzzTarget snapshots() throws IOException {
         var seed = Bundle.of("0000000000000002-0000000000000027.snap", savedSnapshot(0x27))
                 .and("0000000000000001-0000000000000003.snap", savedSnapshot(3))
@@ -187,7 +187,7 @@ final class DiskTargets {
         return repairSnapshot(ProtoMutation.ONCE.apply(file, random));
     }
 
-    /// The checksum, where it stands first in the file with the data right behind it.
+    /// Re-encodes a snapshot file as a correct checksum followed by the data. Returns a malformed file unchanged.
     private static byte[] repairSnapshot(byte[] file) {
         try {
             var in = new dev.cetera.raftpb.ProtoReader("snapshot", file, 0, file.length);
@@ -233,9 +233,10 @@ final class DiskTargets {
         return newest.data().length == 0 ? "empty" : "found";
     }
 
-    // ---- the legacy tree ----
+    // V2 store
 
-    /// The JSON in a snapshot: the tree is saved again, and members are taken out of it.
+    /// Returns a target for the v2 store's JSON in a snapshot. It checks the round trip and loads the membership
+    /// from the store.
     static FuzzTarget tree() throws IOException {
         return FuzzTarget.of(
                         "v2-tree",

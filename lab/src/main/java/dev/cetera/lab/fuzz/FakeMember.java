@@ -28,8 +28,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A member without raft, for services and pages: what is proposed is an entry at once, and applied. All that
-/// it can't do by itself it refuses. Confined.
+/// A member without raft, for fuzzing gRPC services and HTTP handlers. It applies proposals immediately, and rejects
+/// any request that it cannot serve locally. Not thread-safe.
 final class FakeMember implements InvocationHandler {
     private final @Nullable StateMachineFixture stateMachineFixture;
 
@@ -37,7 +37,8 @@ final class FakeMember implements InvocationHandler {
         this.stateMachineFixture = stateMachineFixture;
     }
 
-    /// @param stateMachineFixture null for one that only refuses
+    /// Returns a node backed by `stateMachineFixture`. If that is null, the node rejects requests instead of
+    /// applying them.
     static Node of(@Nullable StateMachineFixture stateMachineFixture) {
         return (Node) Proxy.newProxyInstance(
                 Node.class.getClassLoader(), new Class<?>[] {Node.class}, new FakeMember(stateMachineFixture));
@@ -49,7 +50,7 @@ final class FakeMember implements InvocationHandler {
             return method.getName().equals("hashCode") ? 1 : "a member";
         }
         if (method.getReturnType() == Node.class) {
-            return proxy; // whoever calls
+            return proxy; // the same node for every caller
         }
         if (method.getName().equals("asksWho")) {
             return false;
@@ -84,7 +85,7 @@ final class FakeMember implements InvocationHandler {
                 : null;
     }
 
-    @SuppressWarnings("unchecked") // the signature says of what the answer is
+    @SuppressWarnings("unchecked") // the called method's signature fixes the response type
     private void answer(String method, Object[] arguments) throws IOException {
         var callback = (Callback<Object>) arguments[arguments.length - 1];
         if (method.equals("caughtUp") || method.equals("linearize") || method.equals("renewAsPrimary")) {
@@ -130,7 +131,8 @@ final class FakeMember implements InvocationHandler {
         }
     }
 
-    /// What passed the services' checks must be applied by every member, so an error here stops a cluster.
+    /// Applies a request. Every member must be able to apply whatever passed validation, so an error here would
+    /// stop a whole cluster.
     private void propose(InternalRaftRequest.Builder request, Callback<Object> callback) {
         ApplyResult applied;
         try {

@@ -3,10 +3,10 @@ package dev.cetera.lab.fuzz;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 
-/// What a reader did that it must not do.
+/// A bug that the fuzzer found.
 ///
-/// @param kind one word of what and where, the same for all inputs that find the same bug
-/// @param text all that is known of it
+/// @param kind the type and location of the failure, equal for all inputs that trigger the same bug
+/// @param text the details, such as a stack trace
 record Finding(String kind, String text) {
     private static final String OWN = "dev.cetera.lab.";
 
@@ -16,7 +16,7 @@ record Finding(String kind, String text) {
         return new Finding(thrown.getClass().getSimpleName() + " at " + place(thrown), text.toString());
     }
 
-    /// The place in the product where it came from; in the oracle if it is that which complains.
+    /// Returns the innermost product method on the stack trace, or the innermost lab method if there is none.
     private static String place(Throwable thrown) {
         for (var frame : thrown.getStackTrace()) {
             if (frame.getClassName().startsWith("dev.cetera.")
@@ -32,7 +32,7 @@ record Finding(String kind, String text) {
         return "nowhere";
     }
 
-    /// @param reading in which an input is read without end
+    /// Returns a finding for a hang, with the stack trace of the stuck thread.
     static Finding hang(Thread reading) {
         var text = new StringBuilder("does not end:\n");
         for (var frame : reading.getStackTrace()) {

@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 
-/// The command line, the environment and the configuration file: flags, and what is in them by Go's rules.
+/// Fuzz targets for the command line, the environment and the configuration file, whose values are parsed by Go's
+/// rules.
 final class FlagTargets {
     private static final List<String> WORDS = List.of(
             "1h30m",
@@ -46,7 +47,7 @@ final class FlagTargets {
 
     private FlagTargets() {}
 
-    /// A line for each argument; lines that begin with `ETCD_` are variables.
+    /// Returns a target whose input has one argument per line. Lines that start with `ETCD_` are environment variables.
     static FuzzTarget flags() {
         var first = """
                 --name=m1
@@ -90,7 +91,7 @@ final class FlagTargets {
                 .with(FlagTargets::word, FlagTargets::word, FlagTargets::line);
     }
 
-    /// A configuration file, in YAML or JSON.
+    /// Returns a target for a configuration file in YAML or JSON.
     static FuzzTarget file() {
         var yaml = """
                 name: m1
@@ -139,7 +140,7 @@ final class FlagTargets {
         return message.replaceAll("\".*|[^a-z ].*", "");
     }
 
-    /// One value or part of a value becomes another word.
+    /// Replaces a value, or a part of one, with a dictionary word.
     private static byte[] word(byte[] input, Random random) {
         var lines = new ArrayList<>(List.of(new String(input, UTF_8).split("\n", -1)));
         int at = random.nextInt(lines.size());

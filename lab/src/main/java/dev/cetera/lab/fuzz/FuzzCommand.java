@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab fuzz`.
+/// The `bin/lab fuzz` command.
 @Command(
         name = "fuzz",
         description = "Runs a coverage-guided fuzzer against every parser of external input and saves the inputs"
@@ -54,7 +54,7 @@ public final class FuzzCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws ReflectiveOperationException, IOException, InterruptedException {
-        // Readers may log each thing that they refuse.
+        // Parsers may log every input that they reject.
         Logger.getLogger("").setLevel(Level.OFF);
         if (list) {
             Targets.names().forEach(System.out::println);
@@ -92,8 +92,9 @@ public final class FuzzCommand implements Callable<Integer> {
         return new ParameterException(java.util.Objects.requireNonNull(spec).commandLine(), message);
     }
 
-    /// In a world of classes of its own for each target, so that one's static state is not the other's.
-    @SuppressWarnings("unchecked") // the class is loaded by another loader, but what it implements is the JDK's
+    /// Fuzzes one target in a new class loader, so that targets share no static state. Returns the number of bugs
+    /// found.
+    @SuppressWarnings("unchecked") // the class has another loader, but implements a JDK interface
     private static int hunt(List<String> arguments) throws ReflectiveOperationException {
         var loader = new InstrumentedClasses(FuzzCommand.class.getClassLoader());
         var hunter = loader.loadClass(FuzzSession.class.getName()).getDeclaredConstructor();
@@ -112,7 +113,7 @@ public final class FuzzCommand implements Callable<Integer> {
         return verdict instanceof Verdict.Broken ? 1 : 0;
     }
 
-    /// Has a new target read its seeds and one input, in a thread of its own: either may never end.
+    /// Runs a new target on its seeds and then on `input`. Uses a separate thread, because either step may hang.
     static Verdict judge(Targets.Factory target, byte[] input, Duration patience) throws InterruptedException {
         var judging = new FutureTask<Verdict>(() -> {
             var reader = target.make();

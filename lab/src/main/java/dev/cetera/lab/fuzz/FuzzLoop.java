@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Feeds mutated inputs to one target and keeps those that produce a new result or, if coverage is tracked, reach new
 /// code. Each bug is reported once. Confined to one thread.
 final class FuzzLoop {
-    /// The pool forgets at random beyond this.
+    /// The maximum pool size. Beyond it, a new input replaces a random one.
     private static final int MAX_POOL = 2_000;
 
     private static final long MINIMIZE_MILLIS = 20_000;
@@ -33,13 +33,14 @@ final class FuzzLoop {
     private long inputs;
     private long accepted;
 
-    /// What one input came to that shows a bug not met before.
+    /// A new finding and the input that triggered it.
     record Found(Finding finding, byte[] input) {}
 
-    /// @param beforeEach  begins to watch the code
-    /// @param reachedMore whether that reached something new
-    /// @param told        of each input before it is read, the corpus of the hunt itself and minimizing
-    ///     included
+    /// Creates a loop whose pool holds the target's seeds.
+    ///
+    /// @param beforeEach resets the hit counts before each input
+    /// @param reachedMore returns whether the last input increased coverage
+    /// @param onInput receives each input before it runs, including corpus inputs and minimization candidates
     FuzzLoop(
             FuzzTarget target, Random random, Runnable beforeEach, BooleanSupplier reachedMore, Consumer<byte[]> told) {
         this.told = told;
@@ -52,20 +53,20 @@ final class FuzzLoop {
         pool.addAll(target.seeds());
     }
 
-    /// One that watches only what comes out.
+    /// Returns a loop without coverage feedback, guided only by the target's results.
     static FuzzLoop unguided(FuzzTarget target, Random random) {
         return new FuzzLoop(target, random, () -> {}, () -> false, _ -> {});
     }
 
-    /// Makes one input and has it read.
+    /// Generates one input and runs it.
     ///
-    /// @return null unless it shows a bug that was not met before
+    /// @return the finding if the input triggers a new bug, otherwise null
     @Nullable
     Found step() {
         return take(mutator.next(pool));
     }
 
-    /// Has an input read that comes from elsewhere.
+    /// Runs the given input. Returns the finding if it triggers a new bug, otherwise null.
     @Nullable
     Found take(byte[] input) {
         inputs++;
@@ -99,7 +100,7 @@ final class FuzzLoop {
         }
     }
 
-    /// The smallest input that shows the same.
+    /// Returns the smallest input found that triggers the same bug.
     byte[] minimized(Found bug) {
         return new Minimizer(
                         smaller -> {
@@ -115,7 +116,7 @@ final class FuzzLoop {
         return inputs;
     }
 
-    /// Of these, how many were taken for good.
+    /// Returns the number of inputs that the target accepted.
     long accepted() {
         return accepted;
     }

@@ -17,15 +17,19 @@ final class FuzzSession implements ToIntFunction<List<String>> {
     static final long HANG_MILLIS = 30_000;
 
     private volatile byte[] current = {};
-    /// When `current` was begun; before the first one, when the target was, which reads its own seeds.
+    /// When `current` started running. Before the first input, when the session started, since the target first
+    /// runs its seeds.
     private volatile long since = now();
 
     private volatile boolean done;
     private volatile String progress = "";
     private final AtomicInteger bugs = new AtomicInteger();
 
-    /// @param arguments target, milliseconds, seed, folder for evidence and, if there is one, of a corpus
-    /// @return bugs found
+    /// Fuzzes one target.
+    ///
+    /// @param arguments the target name, duration in milliseconds, seed, evidence directory and, optionally, corpus
+    ///     directory
+    /// @return the number of bugs found
     @Override
     public int applyAsInt(List<String> arguments) {
         var name = arguments.getFirst();
@@ -39,7 +43,7 @@ final class FuzzSession implements ToIntFunction<List<String>> {
                         Long.parseLong(arguments.get(2)),
                         evidence,
                         arguments.size() > 4 ? Path.of(arguments.get(4)) : null);
-            } catch (Throwable thrown) { // by a target that refuses what is sound, as a rule
+            } catch (Throwable thrown) { // usually a target that rejects a valid seed
                 keep(name, new FuzzLoop.Found(Finding.thrown(thrown), current), current, evidence);
             } finally {
                 done = true;
@@ -64,7 +68,7 @@ final class FuzzSession implements ToIntFunction<List<String>> {
             }
             if (now() - since > HANG_MILLIS) {
                 keep(name, new FuzzLoop.Found(Finding.hang(thread), current), current, evidence);
-                // The thread can't be stopped, so neither this target nor its classes are of further use.
+                // The thread cannot be stopped, so abandon this target and its classes.
                 return;
             }
         }
@@ -106,7 +110,7 @@ final class FuzzSession implements ToIntFunction<List<String>> {
         }
     }
 
-    /// Tells of a bug, and then keeps its input if that can be done.
+    /// Reports a bug, then tries to save its input.
     private void keep(String name, FuzzLoop.Found found, byte[] small, Path evidence) {
         bugs.incrementAndGet();
         var kind = found.finding().kind();

@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/// One reader of bytes from outside, and what it may do with them. Immutable.
+/// A parser of external input, with its seeds and the limits on its behavior. Immutable.
 ///
-/// @param name      of lower-case words
-/// @param seeds     inputs that are sound; mutations begin with them
-/// @param reader    reads one input, and looks at what came out
-/// @param refusals  the exceptions by which the reader says no; anything else that it throws is a bug
-/// @param mutations that know the form, beside the general ones
-/// @param repair    makes checksums right again after a change; applied to half of the inputs
-/// @param budget    what one input may cost
+/// @param name the target's name, in lower-case words
+/// @param seeds the valid inputs that mutation starts from
+/// @param reader parses one input and checks the result
+/// @param refusals the exceptions that signal invalid input; any other exception is a bug
+/// @param mutations the format-aware mutations, used in addition to the generic ones
+/// @param repair recomputes checksums after a mutation; applied to half of the inputs
+/// @param budget the resource limits for one input
 public record FuzzTarget(
         String name,
         List<byte[]> seeds,
@@ -22,24 +22,24 @@ public record FuzzTarget(
         UnaryOperator<byte[]> repair,
         Budget budget) {
 
-    /// Reads an input.
+    /// The code under test.
     @FunctionalInterface
     public interface Reader {
-        /// Reads all of it and says what it turned out to be, in one of few ways: an input with a new one is
-        /// worth keeping.
+        /// Parses the input and returns one of a small set of result labels. The fuzzer keeps an input that
+        /// yields a new label.
         ///
-        /// @throws Exception one of the target's refusals
-        /// @throws AssertionError when what was accepted makes no sense
+        /// @throws Exception one of the target's `refusals`, if the input is invalid
+        /// @throws AssertionError if an accepted input yields an inconsistent result
         String read(byte[] input) throws Exception;
     }
 
-    /// What reading may cost.
+    /// The resource limits for one input.
     ///
-    /// @param bytes   of heap that every input may have
-    /// @param perByte of heap for each byte of the input
-    /// @param millis  of processor time
+    /// @param bytes the heap allocation allowed for any input
+    /// @param perByte the additional allocation allowed per input byte
+    /// @param millis the CPU time allowed
     public record Budget(long bytes, long perByte, long millis) {
-        /// Room for the fake disk and the oracle's own work; a reader alone needs far less.
+        /// The default budget. It allows for the fake disk and the oracle; a parser alone needs far less.
         static final Budget USUAL = new Budget(4L << 20, 200, 2_000);
 
         long forInput(int length) {
@@ -53,7 +53,7 @@ public record FuzzTarget(
         mutations = List.copyOf(mutations);
     }
 
-    /// A target that is mutated in general ways only, until more is said.
+    /// Returns a target with generic mutations only, no checksum repair and the default budget.
     static FuzzTarget of(
             String name, List<byte[]> seeds, Set<Class<? extends Exception>> refusals, FuzzTarget.Reader reader) {
         return new FuzzTarget(name, seeds, reader, refusals, List.of(), UnaryOperator.identity(), Budget.USUAL);

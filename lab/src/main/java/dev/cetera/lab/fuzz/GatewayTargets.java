@@ -25,13 +25,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/// JSON that clients post to the gateway: it is read, and what can be read is called and applied.
+/// Fuzz targets for the JSON gateway. Requests that parse are also executed and applied.
 final class GatewayTargets {
     private static final RpcLimits LIMITS = new RpcLimits(128, 1 << 20);
 
     private GatewayTargets() {}
 
-    /// Bodies by path, one after the other, to one member; what they leave must come back after a restart.
+    /// Returns a target that posts a sequence of bodies, each named by its path, to one member. The resulting state
+    /// must survive a restart.
     static FuzzTarget json() {
         var txn = """
                 {"compare":[{"target":"MOD","result":1,"key":"YQ==","mod_revision":"0"}],
@@ -75,7 +76,7 @@ final class GatewayTargets {
 
     private static String post(Gateway gateway, Bundle.Part part) {
         if (!part.name().matches("/[!-~]*")) {
-            return "no path"; // HTTP's codec lets none of these through
+            return "no path"; // the HTTP codec rejects such paths
         }
         var channel = new EmbeddedChannel(gateway.newHandler());
         channel.writeInbound(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, part.name()));
@@ -103,15 +104,15 @@ final class GatewayTargets {
             }
             ReferenceCountUtil.release(out);
         }
-        channel.finishAndReleaseAll(); // throws what a handler threw
+        channel.finishAndReleaseAll(); // rethrows any exception from a handler
         if (status != 0) {
             check(part.name(), body.toString(), ended);
         }
         return part.name().substring(part.name().lastIndexOf('/') + 1) + " " + status;
     }
 
-    /// Paths that are not the gateway's go unanswered here. Whatever is answered is JSON, or a line for a path
-    /// that is not there.
+    /// Checks that a response is complete and that a JSON body is well-formed. An unknown gateway path gets a line
+    /// of plain text; paths outside the gateway get no response here.
     private static void check(String path, String body, boolean ended) {
         if (!ended) {
             throw new AssertionError(path + " was not answered to its end: " + body);

@@ -6,11 +6,11 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Random;
 
-/// Changes that know nothing of the form: bits, stretches, numbers at the edges of their ranges.
+/// Format-agnostic mutations: bit flips, edits of byte ranges, and boundary values.
 final class Havoc implements Mutation {
     static final Havoc ONCE = new Havoc();
 
-    /// Where readers go wrong.
+    /// Boundary values that parsers often mishandle.
     static final long[] EXTREMES = {
         0,
         1,

@@ -29,12 +29,13 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/// HTTP/1.1 on the client and the peer port, from the codec to the pages. What tells it from gRPC, by the
-/// first bytes, is not in front.
+/// Fuzz targets for HTTP/1.1 on the client and peer ports, from the codec to the handlers. Protocol detection, which
+/// separates HTTP/1.1 from gRPC, is not in the pipeline.
 final class HttpTargets {
     private static final long CLUSTER = 0x9ae45c0afb30b22dL;
 
-    /// That no snapshot is for by accident: its database would be written by another thread.
+    /// A member ID that no mutated snapshot message will match by chance. A match would write the database on
+    /// another thread.
     private static final long MEMBER = 0x5ca1ab1e0ddba11L;
 
     private static final List<String> WORDS = List.of(
@@ -139,7 +140,7 @@ final class HttpTargets {
         return String.join("", lines).getBytes(ISO_8859_1);
     }
 
-    /// The bytes come in pieces. A connection may be closed by them; no handler may throw.
+    /// Feeds the input to the pipeline in random chunks. The input may close the connection, but no handler may throw.
     private static String serve(byte[] input, Supplier<HttpRouter> pages, List<ChannelHandler> front)
             throws ReflectiveOperationException, IOException {
         var channel = new EmbeddedChannel(handlers(pages, front).toArray(ChannelHandler[]::new));
@@ -159,12 +160,12 @@ final class HttpTargets {
             ReferenceCountUtil.release(out);
         }
         boolean open = channel.isOpen();
-        channel.finishAndReleaseAll(); // throws what a handler threw and none caught
+        channel.finishAndReleaseAll(); // rethrows any uncaught exception from a handler
         return (open ? "open " : "closed ") + status + " " + Math.min(answers, 2);
     }
 
-    /// How a port handles its connections is nobody's business outside of its package.
-    @SuppressWarnings("unchecked") // the signature says so
+    /// Returns a port's handlers. Uses reflection because the pipeline is package-private.
+    @SuppressWarnings("unchecked") // matches the method's declared return type
     private static List<ChannelHandler> handlers(Supplier<HttpRouter> pages, List<ChannelHandler> front)
             throws ReflectiveOperationException {
         var handlers = Class.forName("dev.cetera.http.HttpPipeline")

@@ -14,9 +14,9 @@ import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 
-/// Loads the product once more, with a call of [Coverage#hit] wherever code branches to and after each branch
-/// that is not taken. Protocol classes that were generated, the laboratory and fake disks are loaded as they
-/// are, yet by this loader, so that all belong together. [Coverage] itself is shared.
+/// A class loader that reloads the product with a call to [Coverage#hit] at every branch target and after every
+/// conditional branch. Generated protocol classes, the lab and fake disks are not instrumented, but this loader still
+/// defines them so that they link with the instrumented classes. [Coverage] itself is shared with the parent.
 final class InstrumentedClasses extends ClassLoader {
     private static final String PRODUCT = "dev.cetera.";
     private static final ClassDesc COVERAGE = ClassDesc.of(Coverage.class.getName());

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
 
-/// Changes one token of a JSON text, or a whole value, and leaves the rest as it is.
+/// Mutates one token or one whole value of a JSON text, and leaves the rest unchanged.
 final class JsonMutation implements Mutation {
     static final JsonMutation ONCE = new JsonMutation();
 
@@ -87,7 +87,7 @@ final class JsonMutation implements Mutation {
         return tokens;
     }
 
-    /// Where the object or array that begins at a token ends; one token for anything else.
+    /// Returns the index after the object or array that starts at `from`, or `from + 1` for any other token.
     private static int valueEnd(List<String> tokens, int from) {
         int depth = 0;
         for (int i = from; i < tokens.size(); i++) {

@@ -26,7 +26,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// What members say to each other: messages, alone and in the two encodings of streams.
+/// Fuzz targets for raft messages between peers: single messages and both stream encodings.
 final class MessageTargets {
     private static final long LOCAL = 0x11;
     private static final long REMOTE = 0x22;
@@ -84,7 +84,7 @@ final class MessageTargets {
         return message.getClass().getSimpleName();
     }
 
-    // ---- streams ----
+    // Streams
 
     static FuzzTarget messageStream() {
         var out = new ByteArrayOutputStream();
@@ -124,7 +124,7 @@ final class MessageTargets {
         out.writeBytes(ByteBuffer.allocate(8).putLong(number).array());
     }
 
-    /// One frame's message changed, its length made right.
+    /// Mutates, removes or duplicates one frame, and keeps the length prefixes valid.
     private static byte[] inFrame(byte[] input, Random random) {
         var in = ByteBuffer.wrap(input);
         var frames = new ArrayList<byte[]>();
@@ -162,7 +162,7 @@ final class MessageTargets {
         Frames open() throws Exception;
     }
 
-    /// The readers of frames are nobody's business outside of their package.
+    /// Creates a frame reader. Uses reflection because the readers are package-private.
     private static Frames open(String reader, long... ids) throws ReflectiveOperationException {
         var type = Class.forName("dev.cetera.peer.codec." + reader);
         var constructor = type.getDeclaredConstructors()[0];
@@ -183,7 +183,8 @@ final class MessageTargets {
         };
     }
 
-    /// The bytes come in one piece and, to another reader, in pieces of any size: both must say the same.
+    /// Returns a target that feeds the input to one reader whole and to another in random chunks. Both must produce
+    /// the same result.
     private static FuzzTarget stream(String name, byte[] seed, ReaderFactory readerFactory) {
         return FuzzTarget.of(name, List.of(seed), Set.of(MalformedException.class), input -> {
             var whole = new ArrayList<String>();

@@ -3,14 +3,16 @@ package dev.cetera.lab.fuzz;
 import java.util.Arrays;
 import java.util.function.Predicate;
 
-/// Makes an input small that still shows the same: leaves out ever smaller pieces, then puts zeros where it
-/// may. Confined.
+/// Shrinks a failing input. Removes chunks of decreasing size, then zeroes bytes, as long as the failure reproduces.
+/// Not thread-safe.
 final class Minimizer {
     private final Predicate<byte[]> shows;
     private final long deadlineNanos;
 
-    /// @param shows  whether an input still shows what the first one did
-    /// @param millis after which the smallest so far has to do
+    /// Creates a minimizer.
+    ///
+    /// @param reproduces tests whether an input still triggers the original failure
+    /// @param millis the time limit, after which the smallest input so far is returned
     Minimizer(Predicate<byte[]> shows, long millis) {
         this.shows = shows;
         this.deadlineNanos = System.nanoTime() + millis * 1_000_000;

@@ -2,9 +2,9 @@ package dev.cetera.lab.fuzz;
 
 import java.util.Random;
 
-/// One way to change an input. The same random numbers make the same change.
+/// A way to mutate an input. Deterministic for a given random sequence.
 @FunctionalInterface
 public interface Mutation {
-    /// A changed copy; the given array stays as it is.
+    /// Returns a mutated copy. Does not modify `input`.
     byte[] apply(byte[] input, Random random);
 }

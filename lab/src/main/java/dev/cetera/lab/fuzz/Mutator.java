@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/// Makes one input after the other out of those that are there. Confined. The same seed and the same pools
-/// make the same inputs.
+/// Generates new inputs from a pool of existing ones. Deterministic for a given seed and sequence of pools. Not
+/// thread-safe.
 final class Mutator {
-    /// Inputs may grow to this beyond the longest seed.
+    /// How many bytes an input may grow beyond the longest seed.
     private static final int MAX_GROWTH = 64 << 10;
 
     private final FuzzTarget target;
@@ -21,13 +21,13 @@ final class Mutator {
                 target.seeds().stream().mapToInt(seed -> seed.length).max().orElse(0) + MAX_GROWTH;
     }
 
-    /// @param pool not empty
+    /// Returns a mutation of a random input from `pool`, which must not be empty.
     byte[] next(List<byte[]> pool) {
         byte[] input = pool.get(random.nextInt(pool.size()));
         if (random.nextInt(16) == 0) {
             input = splice(input, pool.get(random.nextInt(pool.size())));
         }
-        // Mostly one: what is broken twice is refused for the first thing.
+        // Usually mutate once: a parser rejects an input at its first error and never reaches the second.
         int changes = random.nextInt(3) == 0 ? 2 + random.nextInt(6) : 1;
         for (int i = 0; i < changes; i++) {
             byte[] changed = mutation().apply(input, random);

@@ -4,19 +4,19 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 
-/// Has a target read an input and judges what it did. Confined to one thread, whose memory and time it
+/// Runs a target on one input and classifies the outcome. Confined to one thread, whose allocation and CPU time it
 /// measures.
 final class Oracle {
-    /// What reading came to.
+    /// The outcome of one input.
     sealed interface Verdict {
-        /// Taken.
+        /// The input was accepted.
         ///
-        /// @param shape as the reader calls it
+        /// @param shape the result label that the reader returned
         record Accepted(String shape) implements Verdict {}
 
-        /// Refused, as it may be.
+        /// The input was rejected with an expected exception.
         ///
-        /// @param shape the refusal without what is particular to the input
+        /// @param shape the exception's type and message, with input-specific details masked
         record Refused(String shape) implements Verdict {}
 
         record Broken(Finding finding) implements Verdict {}
@@ -25,9 +25,9 @@ final class Oracle {
     private static final int SHAPE_LENGTH = 80;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    /// Lets classes be loaded, so that it counts for no input.
+    /// Runs the target's seeds, so that class loading is not charged to any input.
     ///
-    /// @throws AssertionError when a seed is not accepted
+    /// @throws AssertionError if a seed is not accepted
     void warmUp(FuzzTarget target) {
         for (byte[] seed : target.seeds()) {
             if (!(read(target, seed) instanceof Verdict.Accepted)) {
@@ -59,7 +59,7 @@ final class Oracle {
     private static Verdict read(FuzzTarget target, byte[] input) {
         try {
             return new Verdict.Accepted(target.reader().read(input));
-        } catch (Throwable thrown) { // whatever it is, it is a verdict
+        } catch (Throwable thrown) { // every throwable, including errors, maps to a verdict
             return target.isRefusal(thrown)
                     ? new Verdict.Refused(shape(thrown))
                     : new Verdict.Broken(Finding.thrown(thrown));

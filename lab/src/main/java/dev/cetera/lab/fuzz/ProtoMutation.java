@@ -8,15 +8,17 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// Changes one field of a protobuf message, at any depth, and puts the message together again with lengths
-/// that are right. It needs no description: any bytes that can be a message are taken for one.
+/// Mutates one field of a protobuf message, at any depth, and re-encodes the message with correct lengths. It needs no
+/// schema: any bytes that parse as a message are treated as one.
 final class ProtoMutation implements Mutation {
     static final ProtoMutation ONCE = new ProtoMutation();
 
     private static final int MAX_DEPTH = 8;
     private static final int BYTES = 2;
 
-    /// @param content with its length in front for none; the number's own bytes for a varint
+    /// A field on the wire.
+    ///
+    /// @param content the payload without a length prefix; for a varint, its encoded bytes
     private record Field(long number, int wireType, byte[] content) {}
 
     private ProtoMutation() {}
@@ -63,7 +65,7 @@ final class ProtoMutation implements Mutation {
         }
     }
 
-    /// The field in itself, again and again.
+    /// Nests the field inside itself up to `times` times.
     private static Field nested(Field field, int times) {
         var inner = field;
         for (int i = 0; i < times && inner.content.length < 8192; i++) {

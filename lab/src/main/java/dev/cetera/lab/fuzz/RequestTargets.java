@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What clients ask by gRPC: the services take the messages, and what they let through is applied.
+/// Fuzz targets for gRPC requests. The services validate each message, and the requests that pass are applied.
 final class RequestTargets {
     private static final RpcLimits LIMITS = new RpcLimits(128, 1 << 20);
     private static final String KV = "etcdserverpb.KV/";
@@ -26,8 +26,8 @@ final class RequestTargets {
 
     private RequestTargets() {}
 
-    /// Calls of methods by name, one after the other, on one member; what they leave must come back after a
-    /// restart.
+    /// Returns a target that sends a sequence of requests, each named by its method, to one member. The resulting
+    /// state must survive a restart.
     static FuzzTarget requests() {
         var requests = StateTargets.requests();
         var range = RangeRequest.newBuilder()
@@ -94,7 +94,7 @@ final class RequestTargets {
         return method.getMethodDescriptor().getBareMethodName() + " " + status.getCode();
     }
 
-    /// A call whose answer is written and thrown away.
+    /// A server call that serializes its responses and discards them.
     private static final class Call<Q, A> extends ServerCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
 

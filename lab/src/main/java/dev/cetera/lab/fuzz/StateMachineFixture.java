@@ -64,7 +64,7 @@ final class StateMachineFixture implements Closeable {
         }
     }
 
-    /// A new one.
+    /// Returns a fixture on a new, empty disk.
     static StateMachineFixture fresh() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);
@@ -73,7 +73,7 @@ final class StateMachineFixture implements Closeable {
         return stateMachineFixture;
     }
 
-    /// One that goes on from the file that is on the disk.
+    /// Returns a fixture that opens the existing backend on `disk`.
     static StateMachineFixture on(FakeDisk disk) throws IOException {
         return new StateMachineFixture(disk, new V2Store());
     }
@@ -105,15 +105,15 @@ final class StateMachineFixture implements Closeable {
         return applied;
     }
 
-    /// Goes on behind this index, as after an installation.
+    /// Applies a normal entry at the index after `newIndex`, as after a snapshot installation.
     dev.cetera.apply.ApplyResult applyAfter(long newIndex, byte[] data) throws IOException {
         index = Math.clamp(newIndex, 0, Long.MAX_VALUE - 1_000);
         return apply(EntryType.NORMAL, data);
     }
 
-    /// Whether the same comes back after a restart.
+    /// Checks that a restart would restore the current state.
     ///
-    /// @throws AssertionError when it does not
+    /// @throws AssertionError if the restored state differs
     void requireRestorable() throws IOException {
         backend.commit();
         long revision = machine.store().view().revision();
@@ -142,7 +142,8 @@ final class StateMachineFixture implements Closeable {
         }
     }
 
-    /// What is kept of members: as in etcd, what a change says of a name counts only until the next start.
+    /// Describes the persistent part of the membership. Names are excluded: as in etcd, a name in a conf change
+    /// lasts only until the next restart.
     private static String lasting(Members members) {
         var now = members.now();
         return now.members().stream()

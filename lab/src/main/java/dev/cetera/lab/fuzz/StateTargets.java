@@ -44,19 +44,19 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/// Databases, and the entries that change them.
+/// Fuzz targets for bolt files, backends and raft entries.
 final class StateTargets {
     private static final Path FILE = Path.of("/db");
     private static final int MOST_STEPS = 20_000;
 
-    /// In a file that was not found sound, in which pages may be met again and again.
+    /// The cursor step limit for a file that failed the consistency check, whose pages may form a cycle.
     private static final int FEW_STEPS = 1_000;
 
     private StateTargets() {}
 
-    // ---- the bolt file by itself ----
+    // Bolt files
 
-    /// Looked at, checked, walked in all ways, written to.
+    /// Returns a target that opens a bolt file, checks it, iterates it in both directions and writes to it.
     static FuzzTarget bolt() throws IOException {
         var seeds = List.of(
                 boltFile(1024, FreelistForm.STORED, 400),
@@ -148,7 +148,7 @@ final class StateTargets {
                 }
             }
         } catch (IllegalArgumentException unusual) {
-            // A bucket within the bucket, or a key that is empty or too long, can be read and not be written.
+            // Nested buckets and empty or oversized keys can be read but not written.
             if (!String.valueOf(unusual.getMessage()).matches("incompatible value|key (required|too large)")) {
                 throw unusual;
             }
@@ -186,9 +186,9 @@ final class StateTargets {
         }
     }
 
-    // ---- the database of a member ----
+    // A member's backend
 
-    /// Opened as a member's own at a start, read into memory, hashed, defragmented, written to.
+    /// Returns a target that loads a backend as at startup, applies requests, hashes it and defragments it.
     static FuzzTarget database() throws IOException {
         return FuzzTarget.of("database", List.of(database(60)), Set.of(IOException.class), StateTargets::readDatabase)
                 .with(BoltPages.MUTATION, BoltPages.MUTATION, StateTargets::rewritten)
@@ -196,7 +196,7 @@ final class StateTargets {
                 .within(new Budget(64L << 20, 800, 5_000));
     }
 
-    /// What a file holds, one record of it changed, written into a new file: sound pages with unsound records.
+    /// Copies the database into a new file and mutates random records, which yields valid pages with invalid contents.
     private static byte[] rewritten(byte[] input, java.util.Random random) {
         var from = new FakeDisk(1);
         from.put(FILE, input);
@@ -280,9 +280,10 @@ final class StateTargets {
         }
     }
 
-    // ---- a database from another member, or from a backup ----
+    // A database received from another member or restored from a backup
 
-    /// Checked as it arrives; what passes must be fit to go on from.
+    /// Returns a target that validates a received database. A member must be able to install and use any database
+    /// that passes.
     static FuzzTarget received() throws IOException {
         return FuzzTarget.of("received-database", List.of(database(60)), Set.of(IOException.class), input -> {
                     var disk = new FakeDisk(1);
@@ -317,9 +318,9 @@ final class StateTargets {
         }
     }
 
-    // ---- entries ----
+    // Raft entries
 
-    /// A log's entries of all types, applied; what they leave must come back after a restart.
+    /// Returns a target that applies raft entries of all types. The resulting state must survive a restart.
     static FuzzTarget entries() {
         var bundle = new Bundle(List.of());
         for (var request : requests()) {
@@ -341,7 +342,7 @@ final class StateTargets {
                 .within(new Budget(64L << 20, 400, 4_000));
     }
 
-    /// The JSON in a change of members, and in a v2 request that publishes one.
+    /// Mutates the JSON context of a conf change. Any other entry gets a protobuf mutation.
     private static byte[] inContext(byte[] entry, java.util.Random random) {
         int begin = 0;
         while (begin < entry.length && entry[begin] != '{') {

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// All that is fuzzed, by name.
+/// The registry of all fuzz targets, by name.
 final class Targets {
     /// Creates a target with its seed inputs.
     @FunctionalInterface
@@ -42,7 +42,9 @@ final class Targets {
         return List.copyOf(ALL.keySet());
     }
 
-    /// @throws IllegalArgumentException when there is none of that name
+    /// Creates the target with the given name.
+    ///
+    /// @throws IllegalArgumentException if there is no such target
     static FuzzTarget named(String name) throws IOException {
         var factory = ALL.get(name);
         if (factory == null) {

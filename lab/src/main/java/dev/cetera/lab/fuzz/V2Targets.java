@@ -43,7 +43,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Forms and queries that clients send to `/v2/keys`. A request must get one response in JSON, change nothing if it
+/// Fuzz targets for the forms and queries of `/v2/keys`. A request must get one JSON response, change nothing if it
 /// fails, leak no memory, and store the value that the JDK's URL decoder reads. Stateless.
 final class V2Targets {
     private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
@@ -51,8 +51,8 @@ final class V2Targets {
 
     private V2Targets() {}
 
-    /// The name of each part is a method and a path below `/v2/keys`, and its bytes are the form. The form is the body
-    /// of a PUT or POST, and otherwise the query.
+    /// Returns a target that sends one request per part. A part's name is a method and a path below `/v2/keys`, and
+    /// its bytes are the form: the body of a PUT or POST, and otherwise the query.
     static FuzzTarget form() {
         var seed = Bundle.of("PUT /a", bytes("value=x+y%2B%ff&ttl=5&prevExist=false"))
                 .and("PUT /a", bytes("refresh=true;ttl=8000000000&noValueOnSuccess=1"))
@@ -112,7 +112,7 @@ final class V2Targets {
             }
             ReferenceCountUtil.release(out);
         }
-        channel.finishAndReleaseAll(); // throws what a handler threw
+        channel.finishAndReleaseAll(); // rethrows any exception from a handler
         require(status != 0 && status < 500, "status " + status + ": " + body);
         require(status < 300 || backend.store.index() == before, "a failed request changed the store: " + body);
         if (body.indexOf("{") == 0) {
@@ -159,7 +159,7 @@ final class V2Targets {
                 });
     }
 
-    /// Applies each write at once.
+    /// A v2 backend that applies each write immediately.
     private static final class Backend implements V2Backend {
         final V2Store store = new V2Store();
 

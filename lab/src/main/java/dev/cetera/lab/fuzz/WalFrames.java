@@ -13,13 +13,15 @@ import java.util.List;
 import java.util.Random;
 import java.util.zip.CRC32C;
 
-/// Changes whole records of a segment of the log, and makes the chain of checksums right again. What follows
-/// the last record that can be told is kept as it is.
+/// Mutates whole records of a WAL segment, and repairs the CRC chain. The bytes after the last parsable record are left
+/// unchanged.
 final class WalFrames {
     private static final int CRC_TYPE = 4;
     private static final int MAX_RECORD = 1 << 20;
 
-    /// @param data absent for a record without any
+    /// A WAL record.
+    ///
+    /// @param data the payload, empty if the record has none
     private record Frame(long type, int crc, byte[] data) {}
 
     private record Segment(List<Frame> frames, byte[] rest) {}
@@ -49,7 +51,7 @@ final class WalFrames {
         return random.nextInt(4) == 0 ? Havoc.extreme(random) : random.nextInt(7);
     }
 
-    /// All checksums as they should be. The first record of a segment, which says the one so far, is believed.
+    /// Recomputes all CRCs. The chain starts from the value in the segment's leading CRC record, which is trusted.
     static byte[] repair(byte[] input) {
         return join(split(input), Chain.REPAIRED);
     }
@@ -130,7 +132,7 @@ final class WalFrames {
         return out.toByteArray();
     }
 
-    /// A CRC-32C that goes on from a value, bit by bit: slow, and nothing like the product's way.
+    /// Continues a CRC-32C from `crc`. The bitwise algorithm is slow, but independent of the product's implementation.
     private static int extended(int crc, byte[] data) {
         if (crc == 0) {
             var fresh = new CRC32C();
