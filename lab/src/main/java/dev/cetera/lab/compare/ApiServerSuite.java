@@ -4,7 +4,7 @@ import dev.cetera.lab.cluster.ApiServer;
 import java.io.IOException;
 import java.util.Objects;
 
-/// The cost of being the store of a real kube-apiserver. Stateless.
+/// Measures the cost of serving as the store of a real kube-apiserver. Stateless.
 final class ApiServerSuite {
     private static final int WRITES = 3_700;
     private static final String VALUE = "x".repeat(2_000);

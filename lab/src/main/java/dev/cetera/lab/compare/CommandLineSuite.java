@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The elapsed time of one `get`, by etcdctl 3.7 on etcd and by `bin/ceteractl` on Cetera. Stateless.
+/// Measures the elapsed time of one `get`, with etcdctl 3.7 on etcd and with `bin/ceteractl` on Cetera. Stateless.
 final class CommandLineSuite {
     private static final int COMMANDS = 5;
 

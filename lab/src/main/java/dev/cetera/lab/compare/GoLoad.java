@@ -16,7 +16,7 @@ final class GoLoad implements AutoCloseable {
 
     /// The result of one command.
     ///
-    /// @param cpuSeconds of all members together
+    /// @param cpuSeconds the total CPU time of all members
     record Outcome(long operations, double seconds, double p99Millis, double cpuSeconds) {
         double perSecond() {
             return operations / seconds;
@@ -41,7 +41,7 @@ final class GoLoad implements AutoCloseable {
                 .start();
     }
 
-    /// Runs one command to its end.
+    /// Runs one command to completion.
     ///
     /// @throws IOException if a request failed, which also ends the process
     Outcome run(String name, long... arguments) throws IOException {

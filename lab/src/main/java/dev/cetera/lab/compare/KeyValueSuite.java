@@ -2,7 +2,7 @@ package dev.cetera.lab.compare;
 
 import java.io.IOException;
 
-/// Puts and gets of 256-byte values, from the first request after a start to the warm state. Stateless.
+/// Measures puts and gets of 256-byte values, from the first request after startup to the warm state. Stateless.
 final class KeyValueSuite {
     private static final int CLIENTS = 1_000;
     private static final int CONNECTIONS = 100;
@@ -10,7 +10,7 @@ final class KeyValueSuite {
     private static final int FIRST_PUTS = 50_000;
     private static final int MEASURE_MILLIS = 4_000;
 
-    /// Per member, because each compiles the same code on the shared cores.
+    /// The warm-up time per member; each member compiles the same code on the shared cores.
     private static final int WARM_UP_MILLIS = 15_000;
 
     private KeyValueSuite() {}
@@ -40,7 +40,7 @@ final class KeyValueSuite {
     }
 
     private static void firstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
-        // A JVM still compiles for a moment after it has begun to serve.
+        // The JIT compiler stays busy for a moment after the member starts serving.
         run.idle(1_000);
         run.cost("CPU to start, s", Run.cpuSeconds(run.cluster()));
         run.cost("memory when idle, MB", run.residentMegabytes());
@@ -54,7 +54,7 @@ final class KeyValueSuite {
         run.cost("first 50,000 puts, p99 in ms", puts.p99Millis());
     }
 
-    /// etcd has no JIT compiler, and so gets no warm-up.
+    /// Measures an operation after a warm-up. etcd has no JIT compiler and skips the warm-up.
     private static GoLoad.Outcome warm(Run run, GoLoad load, String operation, int clients, long warmUpMillis)
             throws IOException {
         if (!run.isEtcd()) {

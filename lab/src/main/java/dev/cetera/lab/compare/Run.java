@@ -11,10 +11,10 @@ import java.util.function.ObjDoubleConsumer;
 
 /// One run of a suite on one server. Not thread-safe.
 ///
-/// @param cluster has just become healthy
+/// @param cluster a cluster that has just become healthy
 /// @param scale the factor for all request counts and durations
 record Run(Program program, Cluster cluster, double scale, ObjDoubleConsumer<Figure> results) {
-    /// Go's etcd, as opposed to a build of Cetera.
+    /// Returns whether the server is Go etcd rather than a build of Cetera.
     boolean isEtcd() {
         return program.name().startsWith("etcd");
     }
@@ -27,22 +27,22 @@ record Run(Program program, Cluster cluster, double scale, ObjDoubleConsumer<Fig
         Thread.sleep(scaled(millis));
     }
 
-    /// Records a figure of which more is better.
+    /// Records a metric for which higher is better.
     void capacity(String name, double value) {
         results.accept(new Figure(name, Better.HIGHER), value);
     }
 
-    /// Records a figure of which less is better.
+    /// Records a metric for which lower is better.
     void cost(String name, double value) {
         results.accept(new Figure(name, Better.LOWER), value);
     }
 
-    /// The average of the members.
+    /// Returns the members' average resident memory.
     double residentMegabytes() throws IOException {
         return figures(cluster).residentBytes() / 1e6 / cluster.members().size();
     }
 
-    /// The sum over the members' current processes.
+    /// Returns the total CPU time of the members' current processes.
     static double cpuSeconds(Cluster cluster) throws IOException {
         return figures(cluster).cpuNanos() / 1e9;
     }

@@ -37,7 +37,7 @@ enum Suite {
         this.measurement = measurement;
     }
 
-    /// The name on the command line.
+    /// Returns the name used on the command line.
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab backup`. The lag is measured from outside: the age of the oldest acknowledged put that the recorder does
-/// not report as durable. One thread sends the puts, and the main thread samples.
+/// The `bin/lab backup` command. It measures the lag externally, as the age of the oldest acknowledged put that the
+/// recorder does not yet report as durable. One thread sends the puts, and the main thread samples.
 @Command(
         name = "backup",
         sortOptions = false,
@@ -71,7 +71,7 @@ public final class BackupLag implements Callable<Integer> {
     @Option(names = "--heap", description = "Maximum heap of ceteractl (default: ${DEFAULT-VALUE}).")
     private String heap = "64m";
 
-    /// The time of the response, by revision, for puts that are not known to be in the backup.
+    /// The response times, by revision, of the puts not yet known to be in the backup.
     private final ConcurrentSkipListMap<Long, Long> acknowledged = new ConcurrentSkipListMap<>();
 
     private final AtomicLong puts = new AtomicLong();
@@ -98,7 +98,7 @@ public final class BackupLag implements Callable<Integer> {
         return 0;
     }
 
-    /// Returns the last revision.
+    /// Runs the backup under load, prints the measurements and returns the last recorded revision.
     private long record(PrintWriter out, Path root, Member member) throws Exception {
         String address;
         try (var free = Ports.hold()) {
@@ -172,7 +172,7 @@ public final class BackupLag implements Callable<Integer> {
         return lags.stream().sorted().toList();
     }
 
-    /// Sends puts with random values at the rate, as far as the member keeps up. Returns the seconds taken.
+    /// Sends puts with random values at the target rate, or as fast as the member allows. Returns the elapsed seconds.
     private double put(RawConnection connection) throws InterruptedException {
         var stub = KVGrpc.newStub(connection.channel());
         var free = new Semaphore(IN_FLIGHT);

@@ -26,7 +26,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab bench`: puts load on servers and says what they made of it.
+/// The `bin/lab bench` command, which runs workloads against servers and reports the results.
 @Command(
         name = "bench",
         sortOptions = false,
@@ -40,7 +40,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         version = "Cetera lab 0.1.0")
 public final class Bench implements Callable<Integer> {
-    /// The part of a warm-up that a server which has worked needs for work of another kind.
+    /// The divisor of the warm-up time for every workload after a server's first, when the server is already partly
+    /// warm.
     private static final int LATER = 3;
 
     @Spec
@@ -248,7 +249,7 @@ public final class Bench implements Callable<Integer> {
                 seed);
     }
 
-    /// What the numbers depend on, for whoever reads them later.
+    /// Returns a description of the parameters and the machine that the results depend on.
     private String caption(Settings settings) throws IOException {
         String where = endpoints.isEmpty()
                 ? "data on " + Files.getFileStore(serverOptions.dir()).type()
@@ -299,7 +300,7 @@ public final class Bench implements Callable<Integer> {
             Result result = trial.run(target, row, warmUp);
             warmUp = row.settings().warmUp().dividedBy(LATER);
             results.add(result);
-            // A long run that is broken off has told, and kept, what it had.
+            // Print and save each result immediately, so that an interrupted run keeps its results so far.
             progress.say(Report.row(result).stripTrailing());
             if (csv != null) {
                 Report.writeCsv(csv, results.inOrder());
@@ -307,7 +308,7 @@ public final class Bench implements Callable<Integer> {
         }
     }
 
-    /// Rounds of the same server and workload are one result.
+    /// The key by which the rounds of one server and workload are merged.
     private record Key(String server, String workload) {}
 
     private static final class Results {

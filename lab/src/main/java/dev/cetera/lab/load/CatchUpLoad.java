@@ -17,10 +17,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Watchers that begin in the past. Each reads up to the present, and begins again. The latency
-/// of an event counts from the start of its watcher, so the longest is the time of a whole catch-up.
+/// A load of watchers that start at a past revision. Each catches up to the current revision and then starts over. An
+/// event's latency is measured from the start of its watcher, so the maximum is the duration of a full catch-up.
 ///
-/// Shared: each watcher is confined to its stream's order of callbacks.
+/// Thread-safe: each watcher is confined to its stream's serialized callbacks.
 final class CatchUpLoad implements Load {
     private static final Duration WRITE = Duration.ofMinutes(5);
     private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
@@ -32,9 +32,11 @@ final class CatchUpLoad implements Load {
     private final byte[] create;
     private final AtomicInteger active = new AtomicInteger();
 
-    /// @param watchers how many at once
-    /// @param first revision to begin with
-    /// @param history events from there to the present
+    /// Creates the load.
+    ///
+    /// @param watchers the number of concurrent watchers
+    /// @param first the start revision
+    /// @param history the number of events from `first` to the current revision
     CatchUpLoad(Connections connections, Meter meter, int watchers, long first, int history) {
         this.connections = connections;
         this.meter = meter;
@@ -49,7 +51,7 @@ final class CatchUpLoad implements Load {
                 .toByteArray();
     }
 
-    /// Makes the history, one put a revision; returns its first revision.
+    /// Writes the history, one put per revision, and returns its first revision.
     static long write(Settings settings, Connections connections) {
         var present = RangeRequest.newBuilder().setKey(EVERYTHING).build();
         long before = KVGrpc.newBlockingStub(connections.channel(0))
@@ -85,7 +87,7 @@ final class CatchUpLoad implements Load {
 
     @Override
     public void close() {
-        // A watcher ends its stream when it has seen the last event, or at the first after the meter's end.
+        // Each watcher cancels its own stream after the last event, or at the first response after the meter stops.
     }
 
     private final class Watcher extends ClientCall.Listener<byte[]> {

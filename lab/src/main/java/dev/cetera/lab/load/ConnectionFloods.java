@@ -22,25 +22,25 @@ final class ConnectionFloods {
         this.progress = progress;
     }
 
-    /// Each puts again as soon as it has its answer.
+    /// Runs `clients` clients, each of which sends its next put as soon as it gets a response.
     void put(int clients) throws InterruptedException {
         Settings crowd = writing.withClients(clients);
         ask(crowd.connections(), (connections, meter) -> Workload.PUT.open(crowd, connections, meter));
     }
 
-    /// All on one stream, with a key each, while those keys are put.
+    /// Runs `watchers` watchers on one stream, with one key each, while those keys are written.
     void watch(int watchers) throws InterruptedException {
         ask(1, (connection, meter) -> new WatchLoad(writing, connection, meter, watchers, 1, writing.clients()));
     }
 
-    /// Connections on which nothing is said.
+    /// Holds idle connections open.
     void keepSilent(int clients) throws IOException, InterruptedException {
         try (var _ = new Sockets(endpoints.getFirst(), clients, progress)) {
             Stopwatch.pass(seconds);
         }
     }
 
-    /// See [SlowLoris].
+    /// Runs [SlowLoris] clients.
     void askSlowly(int clients) throws IOException, InterruptedException {
         try (var sockets = new Sockets(endpoints.getFirst(), clients, progress)) {
             int cutOff = SlowLoris.talk(sockets, seconds);
@@ -48,9 +48,9 @@ final class ConnectionFloods {
         }
     }
 
-    /// Afterwards every request must be answered, be it by a refusal, and every event must arrive.
+    /// Runs a load. Afterwards every request must get a response, if only an error, and every event must arrive.
     private void ask(int count, BiFunction<Connections, Meter, Load> clients) throws InterruptedException {
-        // Not the probes' own: thousands who are refused and try again would delay them.
+        // Do not share the probes' timer: the retries of thousands of rejected clients would delay the probes.
         try (var later = Meter.timer();
                 var connections = new Connections(endpoints, count)) {
             var meter = new Meter(Long.MAX_VALUE, later);

@@ -15,29 +15,29 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// TCP connections, spread over the endpoints in turn. Callbacks run on the transport's own threads.
+/// A set of gRPC connections, distributed round-robin over the endpoints. Callbacks run on the transport's threads.
 ///
 /// Immutable.
 final class Connections implements AutoCloseable {
     private static final Duration CONNECT = Duration.ofSeconds(15);
 
-    /// A list of many keys is one message.
+    /// Large, because a range of many keys arrives as one message.
     private static final int MAX_ANSWER_BYTES = 512 << 20;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final @Nullable EventLoopGroup own;
 
-    /// On the threads that all connections of this process share.
+    /// Connects in plaintext, on the process's shared event loops.
     Connections(List<String> endpoints, int count) {
         this(endpoints, count, null, null);
     }
 
-    /// The same, with TLS if the target has it.
+    /// Connects on the shared event loops, with TLS if the target uses it.
     static Connections to(Trial.Target target, int count) {
         return new Connections(target.endpoints(), count, null, target.tls());
     }
 
-    /// With a thread of their own, so that their answers don't wait for what other connections bring.
+    /// Connects on a dedicated event loop, so that responses do not queue behind other connections' traffic.
     static Connections apart(List<String> endpoints, int count) {
         var thread = new DefaultThreadFactory("apart", true);
         return new Connections(
@@ -67,7 +67,7 @@ final class Connections implements AutoCloseable {
         }
     }
 
-    /// "host:port" or "http://host:port".
+    /// Parses `host:port` or `http://host:port`.
     static URI parse(String endpoint) {
         URI uri = URI.create(endpoint.contains("://") ? endpoint : "http://" + endpoint);
         if (!"http".equals(uri.getScheme()) || uri.getHost() == null || uri.getPort() < 0) {
@@ -76,7 +76,7 @@ final class Connections implements AutoCloseable {
         return uri;
     }
 
-    /// The connection of client number `client`.
+    /// Returns the connection for the given client index.
     ManagedChannel channel(int client) {
         return channels.get(client % channels.size());
     }
@@ -85,7 +85,7 @@ final class Connections implements AutoCloseable {
         return channels.size();
     }
 
-    /// Connecting is not part of what is measured.
+    /// Waits until all channels are connected, so that connection setup is not measured.
     private void awaitReady() {
         long end = System.nanoTime() + CONNECT.toNanos();
         for (ManagedChannel channel : channels) {

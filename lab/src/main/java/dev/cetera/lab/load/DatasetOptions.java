@@ -13,7 +13,7 @@ final class DatasetOptions {
     @Option(names = "--val-size", description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
     private int valueSize = 256;
 
-    /// @param keys if nothing else is said
+    /// Creates the options with `keys` as the default for `--keys`.
     DatasetOptions(int keys) {
         this.keys = keys;
     }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab footprint`: what one member takes of a machine, and how soon it serves.
+/// The `bin/lab footprint` command, which measures one member's resource use and startup time.
 @Command(
         name = "footprint",
         sortOptions = false,
@@ -29,10 +29,10 @@ import picocli.CommandLine.Spec;
                 + " after overwrites.",
         mixinStandardHelpOptions = true)
 public final class Footprint implements Callable<Integer> {
-    /// Its place in the line of a block device's counts.
+    /// The field index in a block device's `stat` file.
     private static final int SECTORS_WRITTEN = 6;
 
-    /// In which the kernel counts, whatever the device's own are.
+    /// The unit of the kernel's sector counts, regardless of the device's sector size.
     private static final int SECTOR_BYTES = 512;
 
     @Spec
@@ -207,9 +207,9 @@ public final class Footprint implements Callable<Integer> {
             return Files.size(member.dataDir().resolve("member/snap/db"));
         }
 
-        /// What the device under its directory has written, for whomever; 0 where the file system has none of
-        /// its own. The kernel's count for one process is no measure of it: that counts pages as they become
-        /// dirty, and the larger a page the cache made of several, the more for each small write.
+        /// Returns the bytes that all processes have written to the data directory's block device, or 0 if the
+        /// file system has no such device. The kernel's per-process counter is unsuitable: it counts pages as
+        /// they become dirty, so large folios inflate every small write.
         private long writtenBytes() throws IOException {
             long device = (Long) Files.getAttribute(member.dataDir(), "unix:dev");
             long major = (device >> 8 & 0xfff) | (device >> 32 & ~0xfff);

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// `bin/lab idle`: what a cluster costs while nobody uses it, and how soon it serves.
+/// The `bin/lab idle` command, which measures an idle cluster's resource use and startup time.
 @Command(
         name = "idle",
         description = "Measures an idle cluster's startup time, memory and CPU use.",

@@ -12,11 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One lease a client, kept alive as fast as the server answers.
+/// A load in which each client renews its own lease as fast as the server responds.
 ///
-/// Shared: each client is confined to the callbacks of its own stream.
+/// Thread-safe: each client is confined to its own stream's callbacks.
 final class KeepAliveLoad implements Load {
-    /// Longer than any run, so that none expires by itself.
+    /// Longer than any run, so that no lease expires.
     private static final long TTL_SECONDS = 3600;
 
     private final Connections connections;

@@ -2,18 +2,18 @@ package dev.cetera.lab.load;
 
 import java.time.Duration;
 
-/// Clients that keep asking as long as the [Meter] admits it.
+/// A set of clients that send requests for as long as the [Meter] admits them.
 interface Load extends AutoCloseable {
-    /// Sets the clients going and returns.
+    /// Starts the clients without blocking.
     void start();
 
-    /// True once no client has anything in flight and none will ask again.
+    /// Returns true once all clients have finished and have no request in flight.
     boolean idle();
 
-    /// Ends streams and gives back what the load took on the server.
+    /// Closes the streams and releases the load's resources on the server.
     @Override
     void close();
 
-    /// How long [#idle] may take after the meter has stopped.
+    /// The time allowed for [#idle] to become true after the meter has stopped.
     Duration DRAIN = Duration.ofSeconds(15);
 }

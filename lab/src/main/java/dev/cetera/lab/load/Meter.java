@@ -13,14 +13,14 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/// What the clients of one load share: leave to ask, and where answers are counted.
+/// The state that the clients of one load share: the request budget, the latency histogram and the error counts.
 ///
-/// Shared: clients call from the transport's threads, the trial from its own.
+/// Thread-safe: clients call it from the transport's threads, and the trial from its own.
 final class Meter {
-    /// Latencies are kept to three digits, up to ten minutes.
+    /// The highest recordable latency. Latencies are recorded with three significant digits.
     static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    /// A client whose request failed waits this long, so that a dead server is not answered by a busy loop.
+    /// The delay after a failed request, so that clients do not spin on a server that is down.
     private static final long AFTER_ERROR_MILLIS = 20;
 
     private final Recorder recorder = new Recorder(MAX_NANOS, 3);
@@ -29,19 +29,20 @@ final class Meter {
     private final ScheduledExecutorService later;
     private volatile boolean stopped;
 
-    /// @param total how many requests may be made, [Long#MAX_VALUE] for no limit
+    /// Creates a meter that admits `total` requests. [Long#MAX_VALUE] means no limit.
     Meter(long total, ScheduledExecutorService later) {
         this.left = new AtomicLong(total);
         this.later = later;
     }
 
-    /// For what meters put off. Answers still come when a run is over: what they ask of it then is dropped.
+    /// Returns a scheduler for meters. It discards tasks submitted after shutdown, because responses can still
+    /// arrive after a run ends.
     static ScheduledExecutorService timer() {
         return new ScheduledThreadPoolExecutor(
                 1, Thread.ofPlatform().name("later").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
     }
 
-    /// True when the caller may make one more request.
+    /// Returns whether the caller may send one more request.
     boolean admit() {
         return !stopped && left.getAndDecrement() > 0;
     }
@@ -58,14 +59,14 @@ final class Meter {
         recorder.recordValue(Math.clamp(latencyNanos, 0, MAX_NANOS));
     }
 
-    /// Counted only while the load runs: what fails because the run ends is no failure.
+    /// Counts an error, unless the meter has stopped: errors caused by the end of the run do not count.
     void failed(String what) {
         if (!stopped) {
             lost(what);
         }
     }
 
-    /// Counted at any time.
+    /// Counts an error, even if the meter has stopped.
     void lost(String what) {
         errors.computeIfAbsent(what, _ -> new LongAdder()).increment();
     }
@@ -83,7 +84,7 @@ final class Meter {
         var _ = later.schedule(next, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     }
 
-    /// What was recorded since the last call.
+    /// Returns the latencies recorded since the last call.
     Histogram interval() {
         return recorder.getIntervalHistogram();
     }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab pauses`: how long clients with little to ask wait while a server has something big to do.
+/// The `bin/lab pauses` command, which measures the latency of a light load while the server runs expensive operations.
 @Command(
         name = "pauses",
         sortOptions = false,
@@ -49,10 +49,10 @@ import picocli.CommandLine.Spec;
                 + " each request's scheduled time, so no stall is missed.",
         mixinStandardHelpOptions = true)
 public final class Pauses implements Callable<Integer> {
-    /// How often a put and a get each are due.
+    /// The probes' requests per second, for puts and gets each.
     private static final int RATE = 200;
 
-    /// Clients of each kind: one alone would wait behind itself.
+    /// The number of probe clients of each kind. A single client would queue behind its own slow request.
     private static final int PROBES = 50;
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -131,12 +131,12 @@ public final class Pauses implements Callable<Integer> {
         this.serverOptions = serverOptions;
     }
 
-    /// One thing that keeps the server busy, from beginning to end.
+    /// An operation that keeps the server busy. It returns when the operation is complete.
     private interface Work {
         void run() throws IOException, InterruptedException, ExecutionException;
     }
 
-    /// What probes met meanwhile.
+    /// The measurements of one scenario on one server.
     private record Line(
             String work,
             String server,
@@ -229,7 +229,8 @@ public final class Pauses implements Callable<Integer> {
             during("nothing", () -> {});
         }
 
-        /// @param late frozen; it is healthy when it can read what is committed
+        /// Measures while the frozen follower `late` resumes and catches up. It becomes healthy once it can
+        /// read the committed entries.
         List<Line> whenBack(Member late) throws IOException, InterruptedException {
             begin();
             during("follower catches up", () -> {
@@ -257,7 +258,7 @@ public final class Pauses implements Callable<Integer> {
             if (!skipRelease) {
                 during("the file shrinks", this::awaitShrunk);
             }
-            // After the others: while the system takes back what this process needed for them, its disk may stall.
+            // Run the lists late: the disk may stall while the OS reclaims the memory that this process used for them.
             during(lists + " full lists", this::list);
             if (crowded) {
                 crowds();
@@ -289,7 +290,7 @@ public final class Pauses implements Callable<Integer> {
                 throw new IOException(target.name() + ", " + title + ": " + e.getCause(), e);
             }
             long nanos = System.nanoTime() - begin;
-            // What was due in the last moments is to be answered, too.
+            // Also wait for the responses to requests scheduled near the end.
             Stopwatch.pass(Math.max(1, least - nanos / 1e9));
             lines.add(new Line(
                     title,
@@ -323,8 +324,8 @@ public final class Pauses implements Callable<Integer> {
             return ProcessFigures.openFiles(target.pids().getFirst()).contains(file + " (deleted)");
         }
 
-        /// Until the file has not got shorter for as long as each work is measured, neither on the disk nor by the
-        /// server's own count, which falls first. That of etcd never does.
+        /// Waits until neither the file size nor the server's reported `dbSize`, which drops first, has
+        /// decreased for the minimum measurement time. etcd's file never shrinks.
         private void awaitShrunk() throws IOException, InterruptedException {
             long before;
             long now = Files.size(file) + dbSize();
@@ -364,7 +365,7 @@ public final class Pauses implements Callable<Integer> {
         }
     }
 
-    /// Everything but the present, and waits until that has left the file, too.
+    /// Compacts at the current revision and waits for the physical compaction.
     static void compact(Channel channel) {
         var kv = KVGrpc.newBlockingStub(channel);
         long revision = kv.range(RangeRequest.newBuilder().setKey(EVERYTHING).build())

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/// Results as bars: a row for each workload, a column for each figure, a bar for each server. Bars are
-/// comparable within their cell only, because workloads differ by orders of magnitude.
+/// Draws results as bar charts, with a row per workload, a column per metric and a bar per server. Each cell has its
+/// own scale, because workloads differ by orders of magnitude.
 final class Plot {
     private static final int LEFT = 170;
     private static final int CELL = 230;
@@ -22,7 +22,7 @@ final class Plot {
     private static final int LABEL = 80;
     private static final String[] COLOURS = {"#1b7f5c", "#b0b7c3", "#d98b3a", "#5577aa"};
 
-    /// A figure to draw.
+    /// A metric to plot.
     private record Column(String title, String format, ToDoubleFunction<Result> value) {}
 
     private static final List<Column> COLUMNS = List.of(

@@ -7,15 +7,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What the Linux kernel counts of one process.
+/// The CPU and memory use of a process, as reported by Linux.
 ///
-/// @param cpuNanos time on a processor since the process began, in its own code and in the kernel for it
-/// @param peakBytes most memory that was resident at once since [#forgetPeak]
+/// @param cpuNanos the user and system CPU time since the process started
+/// @param peakBytes the peak resident set size since [#forgetPeak]
 public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) {
-    /// The kernel counts a hundred ticks a second towards programs, whatever its own clock does.
+    /// Linux reports CPU time at 100 ticks per second (`USER_HZ`), regardless of its internal timer frequency.
     private static final long NANOS_PER_TICK = 10_000_000;
 
-    /// Fields of /proc/PID/stat after the program's name, which ends with the last parenthesis.
+    /// Field indexes in `/proc/PID/stat`, counted after the command name, which ends at the last parenthesis.
     private static final int UTIME = 11;
 
     private static final int STIME = 12;
@@ -37,7 +37,7 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
         return new ProcessFigures(ticks * NANOS_PER_TICK, resident, peak);
     }
 
-    /// The sums of several; peaks need not have been at the same moment.
+    /// Returns the sum over several processes. Their peaks may have occurred at different times.
     public static ProcessFigures ofAll(List<Long> pids) throws IOException {
         var sum = new ProcessFigures(0, 0, 0);
         for (long pid : pids) {
@@ -48,8 +48,8 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
         return sum;
     }
 
-    /// The next peak is that from now on. Refused for a process of somebody else: then it is that of its whole
-    /// life.
+    /// Resets the peak resident set size. Has no effect on another user's process, whose peak then covers its whole
+    /// lifetime.
     static void forgetPeak(long pid) throws IOException {
         Path switchboard = Path.of("/proc", Long.toString(pid), "clear_refs");
         if (Files.isWritable(switchboard)) {
@@ -57,7 +57,7 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
         }
     }
 
-    /// As the kernel names them: one that has no name any more by its last, and " (deleted)".
+    /// Returns the paths of the process's open files. An unlinked file has its last path, followed by " (deleted)".
     static List<String> openFiles(long pid) throws IOException {
         var names = new ArrayList<String>();
         try (var descriptors = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "fd"))) {
@@ -65,7 +65,7 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
                 try {
                     names.add(Files.readSymbolicLink(descriptor).toString());
                 } catch (NoSuchFileException _) {
-                    // Closed since it was listed.
+                    // The descriptor was closed after it was listed.
                 }
             }
         }

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/// Tells on standard error how far a run is: one line that is rewritten on a terminal, a plain line now and
-/// then elsewhere.
+/// Displays a run's progress on standard error. On a terminal, one line is redrawn in place; otherwise a line is
+/// printed periodically.
 ///
 /// Confined to the trial's thread.
 final class Progress {
@@ -33,7 +33,7 @@ final class Progress {
                 Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false));
     }
 
-    /// A line of its own.
+    /// Prints a permanent line.
     void say(String line) {
         out.println(line);
     }
@@ -45,7 +45,9 @@ final class Progress {
         since.reset();
     }
 
-    /// @param errors kinds of errors so far
+    /// Adds an interval's latencies, and updates the status line if it is due.
+    ///
+    /// @param errors the number of distinct errors so far
     void tick(Histogram interval, int errors) {
         since.add(interval);
         long now = System.nanoTime();
@@ -70,7 +72,7 @@ final class Progress {
         since.reset();
     }
 
-    /// Clears the rewritten line.
+    /// Erases the status line.
     void end() {
         if (terminal) {
             out.print("\r\u001b[K");

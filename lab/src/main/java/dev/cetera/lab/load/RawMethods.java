@@ -46,7 +46,7 @@ final class RawMethods {
         @Override
         public byte[] parse(InputStream stream) {
             try {
-                return stream.readNBytes(stream.available()); // all of it is there; else 16 KiB are taken for each
+                return stream.readNBytes(stream.available()); // fully buffered; readAllBytes would allocate 16 KiB per message
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -69,7 +69,7 @@ final class RawMethods {
         }
     }
 
-    /// Lets the transport take the array in one copy.
+    /// A message stream that the transport can drain with a single copy.
     private static final class Encoded extends ByteArrayInputStream implements KnownLength, Drainable {
         Encoded(byte[] message) {
             super(message);

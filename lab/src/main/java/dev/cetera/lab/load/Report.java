@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Results as a table for people and as CSV for programs.
+/// Formats results as a text table and as CSV.
 final class Report {
     private Report() {}
 
-    /// Results of one workload stand together, in the order of `results`; two of them are followed by their
+    /// Returns a table grouped by workload, in the order of `results`. A group of two results is followed by their
     /// ratio.
     static String table(List<Result> results) {
         var out = new StringBuilder(head());
@@ -48,8 +48,8 @@ final class Report {
         return figures.table();
     }
 
-    /// What the columns are. The load's own processor time tells how fast a server could be at most that shares the
-    /// processors with it.
+    /// Returns the column headers. The load generator's CPU time is included because it limits the throughput of a
+    /// server on the same CPUs.
     static String head() {
         return row("", "", "", "p50", "p90", "p99", "p99.9", "max", "CPU us/op", "", "RSS MB", "peak MB", "")
                 + row(
@@ -68,7 +68,7 @@ final class Report {
                         "errors");
     }
 
-    /// One result under that head.
+    /// Returns the table row for one result.
     static String row(Result r) {
         return row(
                 r.workload(),
@@ -86,7 +86,7 @@ final class Report {
                 Long.toString(r.errorCount()));
     }
 
-    /// First divided by second, everywhere: above 1 is good for ops/s, below 1 for all else.
+    /// Returns a row of `a` divided by `b`. It favors `a` where ops/s is above 1 and where any other column is below 1.
     private static String ratio(Result a, Result b) {
         return row(
                 "",

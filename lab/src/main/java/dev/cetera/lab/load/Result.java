@@ -4,15 +4,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
-/// What one server did under one workload.
+/// The measurements of one workload on one server.
 ///
-/// @param workload its title, with the number of clients where that was asked for
-/// @param nanos length of the measured time
-/// @param latency of every operation, in nanoseconds; their number is the number of operations
-/// @param errors by text
-/// @param serverCpuNanos -1 where the server's process is not known
-/// @param residentBytes at the end, -1 where the server's process is not known
-/// @param peakBytes highest during the run, -1 where the server's process is not known
+/// @param workload the workload's title, with the number of clients if one was specified
+/// @param nanos the duration of the measurement
+/// @param latency the latencies in nanoseconds, one sample per operation
+/// @param errors the error counts by message
+/// @param serverCpuNanos the server's CPU time, or -1 if its process is unknown
+/// @param residentBytes the server's resident memory at the end, or -1 if its process is unknown
+/// @param peakBytes the server's peak resident memory during the run, or -1 if its process is unknown
 record Result(
         String server,
         String workload,
@@ -40,7 +40,7 @@ record Result(
         return latency.getMaxValue() / 1e6;
     }
 
-    /// Processor time of the server for one operation, NaN where it is not known.
+    /// Returns the server's CPU time per operation, or NaN if it is unknown.
     double serverMicrosPerOperation() {
         return serverCpuNanos < 0 ? Double.NaN : serverCpuNanos / 1e3 / Math.max(1, operations());
     }
@@ -53,7 +53,7 @@ record Result(
         return errors.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /// This and a later round of the same, as one.
+    /// Merges this result with a later round of the same workload.
     Result and(Result later) {
         Histogram both = latency.copy();
         both.add(later.latency);

@@ -3,14 +3,14 @@ package dev.cetera.lab.load;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// One line of the table: a workload, and with how many clients it is put on.
+/// One row of the results table: a workload and its number of clients.
 ///
-/// @param title what it is called on the command line, `put` or `put@16000`
+/// @param title the name on the command line, such as `put` or `put@16000`
 record Row(String title, Workload workload, Settings settings) {
-    /// Beside each workload with `--clients`: what few and very many clients get of a put.
+    /// The extra default rows, which measure puts with very few and very many clients.
     private static final List<String> MORE = List.of("put@1", "put@100", "put@16000");
 
-    /// @param title of a workload; after an at sign, how many clients, else as many as in `settings`
+    /// Parses `workload` or `workload@clients`. Without a count, the number of clients comes from `settings`.
     static Row of(String title, Settings settings) {
         int at = title.indexOf('@');
         if (at < 0) {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 
 /// The options that select the servers to compare and the location of their data.
 public final class ServerOptions {
-    /// A long run of puts must not end at the default quota.
+    /// Raises the quota to 8 GiB, so that a long run of puts does not exhaust it.
     private static final String ROOM = "--quota-backend-bytes=8589934592";
 
     @Option(
@@ -51,12 +51,12 @@ public final class ServerOptions {
         this(Program::named);
     }
 
-    /// `named` resolves a program name of the command line.
+    /// Creates the options. `named` resolves a program name from the command line.
     public ServerOptions(Function<String, Program> named) {
         this.named = named;
     }
 
-    /// What is done with a cluster that is not started yet.
+    /// An action on a cluster that has not been started yet.
     public interface Use {
         void of(Cluster cluster) throws IOException, InterruptedException;
     }
@@ -65,9 +65,9 @@ public final class ServerOptions {
         return against != null;
     }
 
-    /// One or two.
+    /// Returns the `--server` program, followed by the `--against` program if there is one.
     ///
-    /// @throws ParameterException when a program is to be compared with itself
+    /// @throws ParameterException if both options name the same program
     public List<Program> programs() {
         if (server.equals(against)) {
             throw new ParameterException(
@@ -85,7 +85,7 @@ public final class ServerOptions {
         return dir;
     }
 
-    /// Gives `use` the members of a new cluster with fresh directories, which are gone afterwards.
+    /// Runs `use` on a new cluster in a temporary directory, which is deleted afterwards.
     public void fresh(int members, Use use) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
         try (Cluster cluster = Cluster.of(root, members, ROOM)) {
@@ -95,7 +95,7 @@ public final class ServerOptions {
         }
     }
 
-    /// The same with mutual TLS for clients and peers.
+    /// Like [#fresh], with mutual TLS for clients and peers.
     public void freshWithTls(int members, Use use) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
         try (Cluster cluster = Cluster.encrypted(ClusterTls.generateRsa(root), root, members, ROOM)) {

@@ -2,13 +2,13 @@ package dev.cetera.lab.load;
 
 import java.time.Duration;
 
-/// How a load is to be: the numbers behind the options of [Bench].
+/// The parameters of a load, as set by the options of [Bench].
 ///
-/// @param total requests of one run, 0 to go by `duration`
-/// @param rate requests a second of all clients together, 0 for as many as the server takes
-/// @param keys size of the key space
-/// @param listKeys keys that a list request asks for
-/// @param history revisions that a watcher is behind who catches up
+/// @param total the number of requests per run, or 0 to run for `duration`
+/// @param rate the total requests per second of all clients, or 0 for no limit
+/// @param keys the size of the key space
+/// @param listKeys the number of keys per list request
+/// @param history the number of revisions by which a catch-up watcher starts behind
 record Settings(
         int clients,
         int connections,
@@ -24,7 +24,7 @@ record Settings(
         int history,
         long seed) {
 
-    /// Names the option, the value and what was expected.
+    /// Validates the parameters. An error names the option, its value and the expected range.
     Settings {
         atLeast("--clients", clients, 1);
         atLeast("--conns", connections, 1);
@@ -47,7 +47,8 @@ record Settings(
         }
     }
 
-    /// As many clients as make a server busy, for what measures something else than their requests.
+    /// Returns settings with enough clients to saturate a server, for commands that measure something other than
+    /// these requests.
     static Settings plain(DatasetOptions datasetOptions, int history) {
         return new Settings(
                 1000,
@@ -65,7 +66,7 @@ record Settings(
                 1);
     }
 
-    /// The same at a rate.
+    /// Returns a copy with the given request rate.
     Settings withRate(long requests) {
         return new Settings(
                 clients,
@@ -83,7 +84,7 @@ record Settings(
                 seed);
     }
 
-    /// The same with other clients; they share as many connections at most as there are of them.
+    /// Returns a copy with the given number of clients, and at most one connection per client.
     Settings withClients(int others) {
         return new Settings(
                 others,

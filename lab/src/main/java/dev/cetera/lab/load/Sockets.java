@@ -10,22 +10,23 @@ import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Plain TCP connections to a server on this machine. By themselves they say nothing.
+/// Raw TCP connections to a local server. They are idle unless the caller writes to them.
 ///
 /// Confined to the thread that opens them.
 final class Sockets implements AutoCloseable {
-    /// Left for what this process has open besides: its jars, and the connections of other clients.
+    /// File descriptors reserved for this process's jars and other connections.
     private static final int OTHER_FILES = 500;
 
-    /// An address has some 28,000 ports. Others need some, and one that was in use is not free for a minute.
+    /// Connections per source address. An address has about 28,000 ephemeral ports, but other sockets need some,
+    /// and a closed one stays in TIME_WAIT for a minute.
     private static final int PER_ADDRESS = 10_000;
 
-    /// While a server is behind with taking connections, the system tries again after 1, 3 and 7 seconds.
+    /// Allows for SYN retransmissions after 1, 3 and 7 seconds while the server's accept queue is full.
     private static final int PATIENCE_MILLIS = 10_000;
 
     private final List<Socket> open = new ArrayList<>();
 
-    /// Opens `count`, or as many as the server lets in, and says so when those are fewer.
+    /// Opens `count` connections, or as many as the server accepts. Reports a shortfall to `progress`.
     Sockets(String endpoint, int count, Progress progress) throws IOException {
         var server = new InetSocketAddress(
                 InetAddress.getLoopbackAddress(), Connections.parse(endpoint).getPort());
@@ -46,7 +47,7 @@ final class Sockets implements AutoCloseable {
         }
     }
 
-    /// `wanted`, or as many as this process may open, and says so when those are fewer.
+    /// Returns `wanted`, capped by this process's file descriptor limit. Reports a shortfall to `progress`.
     static int affordable(int wanted, Progress progress) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long files = system.getMaxFileDescriptorCount();
@@ -64,7 +65,7 @@ final class Sockets implements AutoCloseable {
         return open.size();
     }
 
-    /// False when the server has closed that connection.
+    /// Writes to one connection. Returns false if the server has closed it.
     boolean say(int number, byte[] words) {
         try {
             open.get(number).getOutputStream().write(words);

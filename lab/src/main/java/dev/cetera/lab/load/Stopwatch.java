@@ -3,16 +3,16 @@ package dev.cetera.lab.load;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/// How long something takes; and waiting for as long as was asked for.
+/// Helpers for timing and sleeping, in seconds.
 final class Stopwatch {
     private Stopwatch() {}
 
-    /// Something that takes its time.
+    /// An action to time.
     interface Step {
         void run() throws IOException, InterruptedException;
     }
 
-    /// Waits.
+    /// Sleeps for the given time.
     static void pass(double seconds) throws InterruptedException {
         TimeUnit.NANOSECONDS.sleep(Math.round(seconds * 1e9));
     }

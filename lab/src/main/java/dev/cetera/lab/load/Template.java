@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// An encoded request with holes: the places where the first and the end of a run of keys stand.
+/// An encoded request with placeholders for the start and end keys of a range.
 ///
 /// Immutable.
 final class Template {
@@ -23,23 +23,23 @@ final class Template {
         this.endAt = placesOf(end(keySize), bytes);
     }
 
-    /// Stands for the first key while a request is built.
+    /// Returns the placeholder for the start key.
     static ByteString first(int keySize) {
         return ByteString.copyFrom(filled(keySize, (byte) 0xfe));
     }
 
-    /// Stands for the key after the last one.
+    /// Returns the placeholder for the exclusive end key.
     static ByteString end(int keySize) {
         return ByteString.copyFrom(filled(keySize, (byte) 0xfd));
     }
 
-    /// `encoded` holds [#first] and [#end] of this key size wherever keys belong, and those bytes nowhere
-    /// else.
+    /// Creates a template. `encoded` must contain the [#first] and [#end] placeholders wherever keys belong, and
+    /// those bytes nowhere else.
     static Template of(byte[] encoded, int keySize) {
         return new Template(encoded, keySize);
     }
 
-    /// The request for the `count` keys from number `key` on.
+    /// Returns the request for `count` keys, starting at key number `key`.
     byte[] with(long key, int count) {
         byte[] request = bytes.clone();
         for (int at : firstAt) {
@@ -51,7 +51,7 @@ final class Template {
         return request;
     }
 
-    /// Key number `key`: hexadecimal digits, so that the order of numbers is the order of keys.
+    /// Encodes a key number as fixed-width hexadecimal, so that keys sort in numeric order.
     static byte[] key(long key, int keySize) {
         byte[] bytes = new byte[keySize];
         writeKey(key, bytes, 0, keySize);

@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/// One workload on one server: warm up, measure, let what is in flight come back.
+/// Runs one workload on one server: warms up, measures, and drains the requests in flight.
 final class Trial {
-    /// A server to try.
+    /// The server under test.
     ///
-    /// @param pids its processes, where they are on this machine and known
-    /// @param tls null without TLS
+    /// @param pids its process IDs, if they are local and known
+    /// @param tls its TLS configuration, or null for plaintext
     record Target(
             String name,
             List<String> endpoints,
@@ -34,7 +34,7 @@ final class Trial {
         }
     }
 
-    /// As many puts as etcd takes in one transaction by default, less some.
+    /// Below etcd's default limit of 128 operations per transaction.
     private static final int PUTS_PER_TXN = 100;
 
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -47,7 +47,7 @@ final class Trial {
         this.progress = progress;
     }
 
-    /// Writes every key of the key space, so that reads find something.
+    /// Writes every key of the key space, so that reads find data.
     void fill(Target target) {
         try (var connections = Connections.to(target, 1)) {
             var kv = KVGrpc.newBlockingStub(connections.channel(0));
@@ -67,7 +67,7 @@ final class Trial {
         }
     }
 
-    /// @param warmUp under load, before it counts
+    /// Runs the row's workload. A run by duration starts measuring after `warmUp`.
     Result run(Target target, Row row, Duration warmUp) throws IOException, InterruptedException {
         try (var later = Meter.timer();
                 var connections = Connections.to(target, row.settings().connections())) {
@@ -120,8 +120,8 @@ final class Trial {
                 server.peakBytes());
     }
 
-    /// Gathers latencies into `sum` for `nanos`, or until the load is used up; returns how long that was. It is longer
-    /// where nothing was answered yet: the first answers to thousands of new clients take their time.
+    /// Collects latencies into `sum` for `nanos` or until the load finishes, and returns the elapsed time. Keeps
+    /// waiting if no response has arrived yet, because the first responses to thousands of new clients are slow.
     private long watch(Meter meter, Load load, long nanos, Histogram sum) throws InterruptedException {
         long start = System.nanoTime();
         long passed = 0;
@@ -141,7 +141,7 @@ final class Trial {
         return sum.getTotalCount() == 0 && meter.errors().isEmpty();
     }
 
-    /// Events or answers that never come are errors of the server.
+    /// Waits for the load to drain. Missing responses or events count as a server error.
     private static void awaitIdle(Load load, Meter meter, Duration deadline) throws InterruptedException {
         long end = System.nanoTime() + deadline.toNanos();
         while (!load.idle()) {

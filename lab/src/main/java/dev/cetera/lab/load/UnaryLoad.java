@@ -10,17 +10,17 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/// Clients that each make one call after the other.
+/// A load of clients that each make one unary call at a time.
 ///
-/// Shared: the clients run on the transport's threads, each confined to the order of its own calls.
+/// Thread-safe: the clients run on the transport's threads, and each is confined to its own sequence of calls.
 final class UnaryLoad implements Load {
-    /// One call: what to send, and how many bytes an answer has at least when it is right.
+    /// One call: its method, its encoded request and the minimum size of a correct response.
     record Request(MethodDescriptor<byte[], Integer> method, byte[] bytes, int leastAnswer) {}
 
     private final Client[] clients;
     private final AtomicInteger active;
 
-    /// @param requests draws the next request of a client
+    /// Creates the load. `requests` generates a client's next request.
     UnaryLoad(Settings settings, Connections connections, Meter meter, Function<SplittableRandom, Request> requests) {
         var seeds = new SplittableRandom(settings.seed());
         this.clients = new Client[settings.clients()];
@@ -46,7 +46,7 @@ final class UnaryLoad implements Load {
 
     @Override
     public void close() {
-        // A unary call leaves nothing behind.
+        // Unary calls hold no resources.
     }
 
     private static final class Client {
@@ -57,8 +57,8 @@ final class UnaryLoad implements Load {
         private final long intervalNanos;
         private final AtomicInteger active;
 
-        /// When the next request is due; latency counts from here, so a server that stalls is not flattered by
-        /// the requests that could not be made meanwhile.
+        /// The scheduled time of the next request. Latency is measured from this time, which avoids coordinated
+        /// omission when the server stalls.
         private long dueNanos;
 
         Client(
@@ -107,7 +107,7 @@ final class UnaryLoad implements Load {
             Request request = requests.apply(random);
             var call = channel.newCall(request.method(), CallOptions.DEFAULT);
             call.start(new Answer(request.leastAnswer()), new Metadata());
-            // Two, so that the call also ends by itself when there is a message too many.
+            // Request two messages, so that the call also closes if the server sends an extra one.
             call.request(2);
             call.sendMessage(request.bytes());
             call.halfClose();

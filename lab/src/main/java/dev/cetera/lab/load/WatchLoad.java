@@ -23,20 +23,20 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Puts to watched keys, and the events they make. The latency of an event counts from its put's start.
+/// A load of puts to watched keys. An event's latency is measured from the start of its put.
 ///
-/// A writer puts again once its last put is answered and has reached every watcher of its key, so the load
-/// goes as fast as events are delivered. A put's value begins with who wrote it and when:
+/// A writer sends its next put once the previous one has been acknowledged and delivered to every watcher of its key,
+/// so event delivery paces the load. Each value starts with a stamp that identifies the writer and the time:
 ///
 ///     run 8 | writer 4 | sequence 4 | nanoTime 8
 ///
-/// Shared: streams and writers run on the transport's threads; a writer's count of what is outstanding joins
-/// them.
+/// Thread-safe: streams and writers run on the transport's threads, and synchronize through each writer's `outstanding`
+/// count.
 final class WatchLoad implements Load {
     private static final int STAMP_BYTES = 24;
     private static final Duration CREATE = Duration.ofSeconds(60);
 
-    /// Tells this run's events from those that an earlier one left behind.
+    /// A random ID that distinguishes this run's events from those of earlier runs.
     private final long run = ThreadLocalRandom.current().nextLong();
 
     private final Connections connections;
@@ -120,14 +120,14 @@ final class WatchLoad implements Load {
         throw new IllegalStateException("the mark is not in the request");
     }
 
-    /// Makes one put at a time.
+    /// A client with one put in flight at a time.
     private final class Writer extends ClientCall.Listener<Integer> {
         private final int number;
         private final SplittableRandom random;
-        /// Of the current put; written only between two of them.
+        /// The sequence number of the current put. Written only between puts.
         private final AtomicInteger sequence = new AtomicInteger();
 
-        /// Events still due of the current put, and one for its answer.
+        /// The current put's undelivered events, plus one for its response.
         private final AtomicInteger outstanding = new AtomicInteger();
 
         Writer(int number, SplittableRandom random) {
@@ -181,7 +181,7 @@ final class WatchLoad implements Load {
         }
     }
 
-    /// One stream and everything that is watched on it.
+    /// The listener for one watch stream and all its watches.
     private final class Watcher extends ClientCall.Listener<byte[]> {
         @Override
         public void onMessage(byte[] response) {

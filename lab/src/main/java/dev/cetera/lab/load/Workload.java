@@ -11,7 +11,7 @@ import dev.cetera.lab.load.UnaryLoad.Request;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 
-/// What clients ask of a server, each kind measured by itself.
+/// The kinds of load, each measured separately.
 enum Workload {
     PUT("put", "put of a random key"),
     RANGE_SERIALIZABLE("range-serializable", "get of one random key, from the member's local state"),
@@ -27,11 +27,11 @@ enum Workload {
     LEASE_KEEP_ALIVE("lease-keepalive", "keep-alive of one lease per client, each on its own stream"),
     EMPTY("empty", "gRPC health check: the cost of a no-op call");
 
-    /// Puts in flight to the one key that everybody watches: enough to keep the server busy, few enough that
-    /// the time of an event is not the length of a queue.
+    /// The puts in flight to the fan-out key: enough to keep the server busy, but few enough that queueing does not
+    /// dominate event latency.
     private static final int FANOUT_PUTS = 4;
 
-    /// More would measure how the server shares its time among them.
+    /// The number of catch-up watchers. More would only measure how the server divides its time among them.
     private static final int LATE_WATCHERS = 4;
 
     private static final int MIXED_READS_PERCENT = 90;
@@ -61,7 +61,7 @@ enum Workload {
         throw new IllegalArgumentException("workload " + title + ": expected one of those that --help lists");
     }
 
-    /// Everything but the set-up of watchers and leases is done; [Load#start] sets the clients going.
+    /// Creates the load, including any watchers, leases or history that it needs. [Load#start] starts the clients.
     Load open(Settings settings, Connections connections, Meter meter) {
         return switch (this) {
             case PUT -> unary(settings, connections, meter, put(settings));
@@ -145,7 +145,7 @@ enum Workload {
                 .build();
     }
 
-    /// Random letters: a value that a disk or a codec could compress would flatter it.
+    /// Returns a value of random letters. A highly compressible value would favor disks and codecs that compress.
     static ByteString value(Settings settings) {
         var random = new SplittableRandom(settings.seed());
         byte[] value = new byte[settings.valueSize()];

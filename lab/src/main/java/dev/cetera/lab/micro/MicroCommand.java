@@ -30,7 +30,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab micro`: what one operation of a hot class costs.
+/// The `bin/lab micro` command, which runs the JMH microbenchmarks.
 @Command(
         name = "micro",
         sortOptions = false,
@@ -105,7 +105,7 @@ public final class MicroCommand implements Callable<Integer> {
                 new PrintStream(to, true, StandardCharsets.UTF_8), VerboseMode.NORMAL);
     }
 
-    /// Full names, in order.
+    /// Returns the full names of the selected benchmarks, sorted.
     private List<String> chosen() {
         try {
             var patterns = regexes.stream().map(Pattern::compile).toList();

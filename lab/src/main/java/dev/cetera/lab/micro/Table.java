@@ -11,14 +11,15 @@ import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.format.OutputFormat;
 
-/// A row for each bench as soon as it is measured; JMH's own words go elsewhere. Confined to JMH's runner.
+/// Prints a row for each benchmark as soon as it finishes, and forwards JMH's own output to a delegate. Confined to
+/// JMH's runner.
 final class Table implements OutputFormat {
     private static final String PACKAGE = "dev.cetera.";
 
     private final PrintWriter out;
     private final OutputFormat words;
 
-    /// @param words gets all that JMH has to say
+    /// Creates a table that prints to `out`. `delegate` receives all of JMH's own output.
     Table(PrintWriter out, OutputFormat words) {
         this.out = out;
         this.words = words;

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The values that one or two servers reached in repeated runs. Not thread-safe.
+/// The results of repeated runs on one or two servers. Not thread-safe.
 public final class Figures {
     private final List<String> servers;
 
-    /// By figure, then by server.
+    /// The values by figure, then by server.
     private final Map<Figure, Map<String, List<Double>>> values = new LinkedHashMap<>();
 
     /// The direction in which a figure improves.
@@ -24,7 +24,7 @@ public final class Figures {
     /// A measured quantity, whose name includes the unit.
     public record Figure(String name, Better better) {}
 
-    /// A ratio is the first of `servers` divided by the second.
+    /// Creates an empty set of results. Ratios divide the first of `servers` by the second.
     public Figures(List<String> servers) {
         this.servers = List.copyOf(servers);
     }

@@ -26,7 +26,7 @@ final class GapWriter implements AutoCloseable {
             .setValue(ByteString.copyFromUtf8("value"))
             .build();
 
-    /// What the client does after a successful put.
+    /// Whether the client stays with its member after a successful put, or moves to the next one.
     enum Routing {
         STICKY,
         ROUND_ROBIN
@@ -34,7 +34,7 @@ final class GapWriter implements AutoCloseable {
 
     /// The time between two acknowledgements.
     ///
-    /// @param member the index of the member that held a put longest in that time
+    /// @param member the index of the member that handled the slowest put in that time
     record Gap(Duration length, int member) {
         static final Gap NONE = new Gap(Duration.ZERO, 0);
 
@@ -50,7 +50,7 @@ final class GapWriter implements AutoCloseable {
     private final AtomicReference<Gap> longestGap = new AtomicReference<>(Gap.NONE);
     private volatile boolean closed;
 
-    /// Starts to write to the member at index `first`.
+    /// Starts writing to the member at index `first`.
     GapWriter(List<Member> members, int first, Routing routing) {
         this.connections = members.stream().map(RawConnection::new).toList();
         this.routing = routing;

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/// One rolling upgrade of a cluster of three under writes. One sticky client starts on each member, and one more
-/// client sends each put to the next member, so it also meets every member that is starting.
+/// One rolling upgrade of a three-member cluster under writes. One sticky client starts on each member. A fourth client
+/// sends its puts round-robin, so it also reaches every member that is starting.
 ///
 /// Confined to the thread that creates it.
 final class RollingUpgrade {
@@ -32,8 +32,8 @@ final class RollingUpgrade {
 
     /// One restart.
     ///
-    /// @param longestGap of the sticky clients. The round-robin client is only described, because it also meets the
-    ///     stalls of old members that a sticky client has left
+    /// @param longestGap the longest gap of the sticky clients. The round-robin client's gap appears only in the
+    ///     description, because it includes stalls of old members that the sticky clients have left
     record Step(String description, Duration longestGap) {}
 
     private final Cluster cluster;
@@ -42,7 +42,7 @@ final class RollingUpgrade {
     private final List<GapWriter> writers = new ArrayList<>();
     private final List<Step> steps = new ArrayList<>();
 
-    /// @param cluster three members that are not started yet
+    /// Creates an upgrade of `cluster`, which must have three members that are not started yet.
     RollingUpgrade(Cluster cluster, Program from, Program to) {
         this.cluster = cluster;
         this.from = from;
@@ -61,7 +61,8 @@ final class RollingUpgrade {
             var followers = cluster.others(leader);
             restart(followers.getFirst(), to);
             if (leading == Leading.NEW) {
-                // etcd 3.2 has no MoveLeader, but a leader that stops picks the member that was connected longest.
+                // etcd 3.2 has no MoveLeader, but a stopping leader transfers to the member that has been connected
+                // longest.
                 restart(followers.getLast(), from);
                 restart(leader, to);
                 restart(followers.getLast(), to);

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab upgrade`. Confined to the main thread.
+/// The `bin/lab upgrade` command. Confined to the main thread.
 @Command(
         name = "upgrade",
         sortOptions = false,
