@@ -46,7 +46,7 @@ final class RawMethods {
         @Override
         public byte[] parse(InputStream stream) {
             try {
-                return stream.readNBytes(stream.available()); // fully buffered; readAllBytes would allocate 16 KiB per message
+                return stream.readNBytes(stream.available()); // fully buffered; avoids a 16 KiB read buffer
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
