@@ -53,17 +53,17 @@ public final class Lab {
     static int run(String... arguments) {
         var line = new CommandLine(new Lab());
         // Print only the error and a pointer to --help, not the full usage text.
-        line.setParameterExceptionHandler((problem, _) -> {
-            var err = problem.getCommandLine().getErr();
-            err.println(problem.getMessage());
-            err.println("See '" + problem.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
+        line.setParameterExceptionHandler((error, _) -> {
+            var err = error.getCommandLine().getErr();
+            err.println(error.getMessage());
+            err.println("See '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
             return CommandLine.ExitCode.USAGE;
         });
-        line.setExecutionExceptionHandler((problem, command, _) -> {
+        line.setExecutionExceptionHandler((error, command, _) -> {
             var err = command.getErr();
-            err.println("the laboratory can't go on: " + problem);
-            if (!(problem instanceof IOException)) {
-                problem.printStackTrace(err);
+            err.println("the laboratory can't go on: " + error);
+            if (!(error instanceof IOException)) {
+                error.printStackTrace(err);
             }
             return 3;
         });

@@ -13,14 +13,14 @@ import java.util.stream.Stream;
 /// Confined to the thread that runs it, except for [#status].
 public final class Campaign {
     private final Settings settings;
-    private final Consumer<String> say;
+    private final Consumer<String> log;
     private final long beginNanos = System.nanoTime();
     private volatile CampaignStats campaignStats = CampaignStats.NONE;
-    private volatile String now = "";
+    private volatile String roundStatus = "";
 
-    private Campaign(Settings settings, Consumer<String> say) {
+    private Campaign(Settings settings, Consumer<String> log) {
         this.settings = settings;
-        this.say = say;
+        this.log = log;
     }
 
     /// Runs the campaign and returns a table of its statistics. Progress messages go to `progress`.
@@ -33,7 +33,7 @@ public final class Campaign {
 
     /// Runs the campaign with a status line on the terminal.
     static String run(Settings settings, Progress progress) throws IOException, InterruptedException {
-        var campaign = new Campaign(settings, progress::say);
+        var campaign = new Campaign(settings, progress::println);
         progress.show(campaign::status);
         return campaign.run();
     }
@@ -44,17 +44,17 @@ public final class Campaign {
                 i++) {
             long seed = settings.seed() + i;
             Path directory = Files.createDirectories(settings.directory().resolve("round-" + seed));
-            say.accept("round " + (i + 1) + ", seed " + seed);
-            CampaignStats seen;
+            log.accept("round " + (i + 1) + ", seed " + seed);
+            CampaignStats roundStats;
             try {
-                seen = Round.run(settings, seed, directory, say, line -> now = line);
-            } catch (AssertionError broken) {
+                roundStats = Round.run(settings, seed, directory, log, line -> roundStatus = line);
+            } catch (AssertionError failure) {
                 throw new AssertionError(
-                        "round " + (i + 1) + " has failed: " + broken.getMessage() + "\nwhat shows it is in "
+                        "round " + (i + 1) + " has failed: " + failure.getMessage() + "\nwhat shows it is in "
                                 + directory + "; to try it again: " + settings.again(seed),
-                        broken);
+                        failure);
             }
-            campaignStats = campaignStats.plus(seen);
+            campaignStats = campaignStats.plus(roundStats);
             if (settings.leavings() == Settings.FileRetention.DELETED) {
                 deleteTree(directory);
             }
@@ -64,7 +64,8 @@ public final class Campaign {
 
     private String status() {
         long seconds = (System.nanoTime() - beginNanos) / 1_000_000_000;
-        return String.format("%3d:%02d  %d rounds done  %s", seconds / 60, seconds % 60, campaignStats.rounds(), now);
+        return String.format(
+                "%3d:%02d  %d rounds done  %s", seconds / 60, seconds % 60, campaignStats.rounds(), roundStatus);
     }
 
     private static void deleteTree(Path root) throws IOException {

@@ -69,23 +69,23 @@ public final class CampaignCommand implements Callable<Integer> {
         require(electionTimeout >= 50 && electionTimeout <= 50_000, "--election-timeout", "50 to 50000");
         Program program = program();
         Path directory = Files.createTempDirectory("cetera-campaign-");
-        long chosen = seed != null ? seed : ThreadLocalRandom.current().nextLong(1L << 40);
+        long firstSeed = seed != null ? seed : ThreadLocalRandom.current().nextLong(1L << 40);
         try (var progress = Progress.onStandardOutput()) {
-            progress.say("seed " + chosen + ", members in " + directory);
+            progress.println("seed " + firstSeed + ", members in " + directory);
             var settings = new Settings(
                     program,
                     members,
                     Duration.ofMillis(Math.round(minutes * 60_000)),
                     Duration.ofSeconds(round),
                     Duration.ofMillis(electionTimeout),
-                    chosen,
+                    firstSeed,
                     directory,
-                    means(directory, progress),
+                    capabilities(directory, progress),
                     keep ? Settings.FileRetention.KEPT : Settings.FileRetention.DELETED);
             try {
-                progress.say(Campaign.run(settings, progress));
-            } catch (AssertionError broken) {
-                progress.say(String.valueOf(broken.getMessage()));
+                progress.println(Campaign.run(settings, progress));
+            } catch (AssertionError failure) {
+                progress.println(String.valueOf(failure.getMessage()));
                 return ExitCode.SOFTWARE;
             }
         }
@@ -95,13 +95,13 @@ public final class CampaignCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private void require(boolean holds, String option, String expected) {
-        if (!holds) {
-            throw wrong(option + " must be " + expected);
+    private void require(boolean condition, String option, String expected) {
+        if (!condition) {
+            throw usageError(option + " must be " + expected);
         }
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
     }
 
@@ -112,26 +112,27 @@ public final class CampaignCommand implements Callable<Integer> {
         try {
             var _ = program.version();
         } catch (UncheckedIOException | IllegalStateException noServer) {
-            throw wrong("--server " + server + ": " + noServer.getMessage());
+            throw usageError("--server " + server + ": " + noServer.getMessage());
         }
         return program;
     }
 
-    private Set<Settings.Capability> means(Path directory, Progress progress) throws IOException, InterruptedException {
-        var means = EnumSet.noneOf(Settings.Capability.class);
+    private Set<Settings.Capability> capabilities(Path directory, Progress progress)
+            throws IOException, InterruptedException {
+        var capabilities = EnumSet.noneOf(Settings.Capability.class);
         if (SmallDisk.possible(directory)) {
-            means.add(Settings.Capability.DISKS);
+            capabilities.add(Settings.Capability.DISKS);
         } else {
-            progress.say("left out: full disks (this process must not mount file systems)");
+            progress.println("left out: full disks (this process must not mount file systems)");
         }
         if (!server.equals("cetera")) {
-            progress.say("left out: clocks that are set (only a JVM can be lied to)");
+            progress.println("left out: clocks that are set (only a JVM can be lied to)");
         } else if (FakeTimeClock.library() == null) {
-            progress.say("left out: clocks that are set (libfaketime is not installed; Debian has it as faketime)");
+            progress.println("left out: clocks that are set (libfaketime is not installed; Debian has it as faketime)");
         } else {
-            means.add(Settings.Capability.CLOCKS);
+            capabilities.add(Settings.Capability.CLOCKS);
         }
-        means.removeAll(without);
-        return means;
+        capabilities.removeAll(without);
+        return capabilities;
     }
 }

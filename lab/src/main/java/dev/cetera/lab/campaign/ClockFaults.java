@@ -9,7 +9,7 @@ import java.util.Map;
 ///
 /// Confined to the round's thread.
 final class ClockFaults {
-    private static final int A_DAY = 86_400;
+    private static final int SECONDS_PER_DAY = 86_400;
 
     private final FaultCluster faultCluster;
     private final Map<Member, FakeTimeClock> clocks;
@@ -30,10 +30,10 @@ final class ClockFaults {
         if (fakeTimeClock == null) {
             return;
         }
-        int most = faultCluster.random().nextBoolean() ? 30 : A_DAY;
-        int seconds = faultCluster.random().nextInt(2 * most) - most;
+        int maxSeconds = faultCluster.random().nextBoolean() ? 30 : SECONDS_PER_DAY;
+        int seconds = faultCluster.random().nextInt(2 * maxSeconds) - maxSeconds;
         faultCluster.note("the clock of " + victim.name() + " is set to " + seconds + " s from the right time");
         fakeTimeClock.set(seconds);
-        faultCluster.anyWhile(2000);
+        faultCluster.sleepUpTo(2000);
     }
 }

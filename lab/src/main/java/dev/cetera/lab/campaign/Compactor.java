@@ -21,11 +21,11 @@ import java.util.function.LongSupplier;
 /// Guarded by its own monitor.
 final class Compactor {
     /// The first client ID used here. The workload's client IDs start at 0.
-    private static final int CLIENTS = 1_000_000;
+    private static final int FIRST_CLIENT_ID = 1_000_000;
 
     private final LongSupplier newestRevision;
     private final Random random;
-    private final List<Operation> done = new ArrayList<>();
+    private final List<Operation> recorded = new ArrayList<>();
     private int calls;
 
     /// Creates a compactor. `newestRevision` supplies the latest known revision.
@@ -43,10 +43,10 @@ final class Compactor {
         var request = CompactionRequest.newBuilder()
                 .setRevision(Math.max(1, newest - random.nextInt(50)))
                 .build();
-        int place = calls++;
-        done.add(new Operation(
-                place,
-                CLIENTS + place,
+        int index = calls++;
+        recorded.add(new Operation(
+                index,
+                FIRST_CLIENT_ID + index,
                 name,
                 request,
                 System.nanoTime(),
@@ -57,7 +57,7 @@ final class Compactor {
                 new FutureCallback<>() {
                     @Override
                     public void onSuccess(CompactionResponse response) {
-                        answered(place, response);
+                        recordResponse(index, response);
                     }
 
                     @Override
@@ -68,15 +68,15 @@ final class Compactor {
                 MoreExecutors.directExecutor());
     }
 
-    private synchronized void answered(int place, CompactionResponse response) {
-        Operation called = done.get(place);
-        done.set(place, called.with(System.nanoTime(), new Outcome.Answered(response)));
+    private synchronized void recordResponse(int index, CompactionResponse response) {
+        Operation called = recorded.get(index);
+        recorded.set(index, called.with(System.nanoTime(), new Outcome.Answered(response)));
     }
 
     /// Returns `history` merged with this client's operations, ordered by call time.
     synchronized History into(History history) {
         var all = new ArrayList<>(history.operations());
-        all.addAll(done);
+        all.addAll(recorded);
         all.sort(Comparator.comparingLong(Operation::called));
         var numbered = new ArrayList<Operation>();
         for (Operation one : all) {

@@ -17,7 +17,7 @@ import java.util.Map;
 ///
 /// Confined to the round's thread.
 final class DiskFaults {
-    private static final Duration CALL = Duration.ofSeconds(3);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
 
     private final FaultCluster faultCluster;
     private final Map<Member, SmallDisk> disks;
@@ -43,13 +43,13 @@ final class DiskFaults {
         faultCluster.excuse(victim);
         disk.fill();
         try {
-            faultCluster.anyWhile(6000);
+            faultCluster.sleepUpTo(6000);
             if (faultCluster.random().nextBoolean()) {
                 faultCluster.note("kill " + victim.name());
                 faultCluster.kill(victim);
                 // The restart may fail too, since the disk is still full.
                 faultCluster.revive(victim);
-                faultCluster.anyWhile(4000);
+                faultCluster.sleepUpTo(4000);
             }
         } finally {
             disk.free();
@@ -72,9 +72,9 @@ final class DiskFaults {
             try {
                 disarm(faultCluster.cluster().direct(member));
                 return;
-            } catch (StatusRuntimeException noAnswer) {
+            } catch (StatusRuntimeException unavailable) {
                 faultCluster.note("alarms could not be seen to at " + member.name() + ": "
-                        + noAnswer.getStatus().getCode());
+                        + unavailable.getStatus().getCode());
             }
         }
     }
@@ -85,13 +85,13 @@ final class DiskFaults {
     static void disarm(RawConnection rawConnection) {
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         var raised = maintenance
-                .withDeadlineAfter(CALL)
+                .withDeadlineAfter(CALL_TIMEOUT)
                 .alarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.GET)
                         .build());
         for (AlarmMember alarm : raised.getAlarmsList()) {
             var _ = maintenance
-                    .withDeadlineAfter(CALL)
+                    .withDeadlineAfter(CALL_TIMEOUT)
                     .alarm(AlarmRequest.newBuilder()
                             .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                             .setMemberID(alarm.getMemberID())

@@ -18,31 +18,31 @@ import java.util.function.Consumer;
 final class EventLog implements AutoCloseable {
     private final long beginNanos;
     private final PrintWriter file;
-    private final Consumer<String> say;
+    private final Consumer<String> log;
     private final Map<String, Integer> faults = new TreeMap<>();
     private final Set<String> current = new HashSet<>();
 
     /// Opens the log. Timestamps are relative to `beginNanos`, a [System#nanoTime] value.
-    EventLog(Path file, long beginNanos, Consumer<String> say) throws IOException {
+    EventLog(Path file, long beginNanos, Consumer<String> log) throws IOException {
         this.file = new PrintWriter(Files.newBufferedWriter(file, StandardCharsets.UTF_8));
         this.beginNanos = beginNanos;
-        this.say = say;
+        this.log = log;
     }
 
     /// Logs a timestamped event.
-    synchronized void note(String what) {
-        String line = String.format(Locale.ROOT, "%8.2f s  %s", (System.nanoTime() - beginNanos) / 1e9, what);
+    synchronized void note(String event) {
+        String line = String.format(Locale.ROOT, "%8.2f s  %s", (System.nanoTime() - beginNanos) / 1e9, event);
         file.println(line);
         file.flush();
-        say.accept(line);
+        log.accept(line);
     }
 
-    synchronized void begins(String fault) {
+    synchronized void faultStarted(String fault) {
         faults.merge(fault, 1, Integer::sum);
         current.add(fault);
     }
 
-    synchronized void ends(String fault) {
+    synchronized void faultEnded(String fault) {
         current.remove(fault);
     }
 

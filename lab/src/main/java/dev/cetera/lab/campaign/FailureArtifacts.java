@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 /// - `history.txt`: all client requests and responses;
 /// - `smallest.txt`: the reduced history that still shows the violation.
 record FailureArtifacts(Path directory) {
-    void keep(Throwable broken, @Nullable History history) throws IOException {
+    void keep(Throwable failure, @Nullable History history) throws IOException {
         try (var out =
                 new PrintWriter(Files.newBufferedWriter(directory.resolve("broken.txt"), StandardCharsets.UTF_8))) {
-            broken.printStackTrace(out);
+            failure.printStackTrace(out);
         }
         if (history != null) {
             keep(history);
         }
-        if (broken instanceof Violation violation) {
+        if (failure instanceof Violation violation) {
             Files.writeString(
                     directory.resolve("smallest.txt"),
                     violation.getMessage() + "\n" + Transcript.of(violation.history()));

@@ -15,10 +15,10 @@ record Fault(String name, int share, Action deed) {
     }
 
     static Fault any(List<Fault> faults, Random random) {
-        int dice = random.nextInt(faults.stream().mapToInt(Fault::share).sum());
+        int roll = random.nextInt(faults.stream().mapToInt(Fault::share).sum());
         for (Fault fault : faults) {
-            dice -= fault.share;
-            if (dice < 0) {
+            roll -= fault.share;
+            if (roll < 0) {
                 return fault;
             }
         }

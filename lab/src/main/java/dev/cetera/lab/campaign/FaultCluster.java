@@ -32,7 +32,7 @@ final class FaultCluster {
     /// The members that may be down: those killed or stopped on purpose, and those passed to [#excuse].
     private final Set<Member> killed = new HashSet<>();
     /// Held while a fault changes the network conditions.
-    private final Lock networkTurn = new ReentrantLock();
+    private final Lock networkLock = new ReentrantLock();
 
     FaultCluster(
             Cluster cluster,
@@ -59,11 +59,11 @@ final class FaultCluster {
         return network;
     }
 
-    Lock networkTurn() {
-        return networkTurn;
+    Lock networkLock() {
+        return networkLock;
     }
 
-    LeaderMonitor watchman() {
+    LeaderMonitor leaderMonitor() {
         return leaderMonitor;
     }
 
@@ -76,8 +76,8 @@ final class FaultCluster {
         return startMillis;
     }
 
-    void note(String what) {
-        eventLog.note(what);
+    void note(String event) {
+        eventLog.note(event);
     }
 
     /// Returns all members in random order.
@@ -104,8 +104,8 @@ final class FaultCluster {
 
     /// Sends SIGKILL. Does nothing if the member is already down as expected.
     void kill(Member member) throws InterruptedException {
-        if (runs(member)) {
-            leaderMonitor.goes(member);
+        if (isRunning(member)) {
+            leaderMonitor.recordLoss(member);
             member.kill();
             killed.add(member);
         }
@@ -113,8 +113,8 @@ final class FaultCluster {
 
     /// Sends SIGTERM and waits for the process to exit.
     void stop(Member member) throws InterruptedException {
-        if (runs(member)) {
-            leaderMonitor.goes(member);
+        if (isRunning(member)) {
+            leaderMonitor.recordLoss(member);
             var _ = member.terminate();
             killed.add(member);
         }
@@ -128,7 +128,7 @@ final class FaultCluster {
     }
 
     void revive(Member member) throws IOException, InterruptedException {
-        if (!runs(member)) {
+        if (!isRunning(member)) {
             killed.remove(member);
             member.launch(program(member));
         }
@@ -137,7 +137,7 @@ final class FaultCluster {
     /// Returns whether the member's process is alive.
     ///
     /// @throws AssertionError if it exited without having been killed, stopped or passed to [#excuse]
-    private boolean runs(Member member) throws InterruptedException {
+    private boolean isRunning(Member member) throws InterruptedException {
         boolean alive = member.alive();
         if (!alive && !killed.contains(member)) {
             throw new AssertionError(member.name() + " ended by itself with " + member.awaitExit() + "; its log ends:\n"
@@ -160,7 +160,7 @@ final class FaultCluster {
     }
 
     /// Waits until all members are healthy. Returns false on timeout.
-    boolean becomesHealthy(long timeoutNanos) throws InterruptedException {
+    boolean awaitAllHealthy(long timeoutNanos) throws InterruptedException {
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < timeoutNanos) {
             if (cluster.members().stream().allMatch(FaultCluster::isHealthy)) {
@@ -174,7 +174,7 @@ final class FaultCluster {
     private static boolean isHealthy(Member member) {
         try {
             return member.healthy();
-        } catch (IOException noAnswer) {
+        } catch (IOException unreachable) {
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -182,8 +182,8 @@ final class FaultCluster {
         }
     }
 
-    /// Sleeps for a random time of up to `mostMillis`.
-    void anyWhile(int mostMillis) throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(random.nextInt(mostMillis + 1));
+    /// Sleeps for a random time of up to `maxMillis`.
+    void sleepUpTo(int maxMillis) throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(random.nextInt(maxMillis + 1));
     }
 }

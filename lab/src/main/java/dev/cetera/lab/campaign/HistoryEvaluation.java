@@ -30,14 +30,14 @@ final class HistoryEvaluation {
 
     /// Checks the history and returns the round's statistics. Throws a [dev.cetera.lab.check.Violation] if a
     /// guarantee was violated.
-    CampaignStats tale(
+    CampaignStats evaluate(
             OutcomeCounts calls, Map<String, Integer> faults, List<Duration> elections, int compared, int snapshots) {
         Linearization linearization = Checks.check(history, timeTolerance);
         long events = 0;
-        int legs = 0;
+        int streams = 0;
         for (Watch watch : history.watches()) {
             for (Watch.WatchStream watchStream : watch.legs()) {
-                legs++;
+                streams++;
                 events += watchStream.told().stream()
                         .mapToInt(timedResponse -> timedResponse.response().getEventsCount())
                         .sum();
@@ -51,7 +51,7 @@ final class HistoryEvaluation {
                 elections,
                 outages(),
                 events,
-                legs,
+                streams,
                 compared,
                 snapshots);
     }

@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by its own monitor; polls on its own thread.
 final class LeaderMonitor implements AutoCloseable {
-    private static final long PAUSE_NANOS = 100_000_000;
-    private static final long PATIENCE_MILLIS = 400;
+    private static final long POLL_INTERVAL_NANOS = 100_000_000;
+    private static final long STATUS_TIMEOUT_MILLIS = 400;
 
     /// The observed leader.
     private record Observation(Member leader, long term) {}
 
     private final Map<Member, RawConnection> members = new LinkedHashMap<>();
     private final Thread thread;
-    private final List<ElectionWindow> upheavals = new ArrayList<>();
+    private final List<ElectionWindow> electionWindows = new ArrayList<>();
     private final List<Duration> elections = new ArrayList<>();
     private @Nullable Observation observation;
-    private @Nullable Observation calm;
-    private long calmUntil = Long.MIN_VALUE;
-    private @Nullable Member gone;
-    private long goneNanos;
+    private @Nullable Observation lastLeader;
+    private long lastConfirmedNanos = Long.MIN_VALUE;
+    private @Nullable Member lostLeader;
+    private long lostNanos;
     private long revision;
 
     private LeaderMonitor(List<Member> members) {
@@ -54,29 +54,29 @@ final class LeaderMonitor implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                look();
-                TimeUnit.NANOSECONDS.sleep(PAUSE_NANOS);
+                poll();
+                TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL_NANOS);
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void look() throws InterruptedException {
+    private void poll() throws InterruptedException {
         long begin = System.nanoTime();
-        var asked = new LinkedHashMap<Member, Future<StatusResponse>>();
+        var responses = new LinkedHashMap<Member, Future<StatusResponse>>();
         members.forEach((member, rawConnection) -> {
             rawConnection.channel().resetConnectBackoff();
-            asked.put(
+            responses.put(
                     member,
                     MaintenanceGrpc.newFutureStub(rawConnection.channel())
-                            .withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                            .withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                             .status(StatusRequest.getDefaultInstance()));
         });
         Observation seen = null;
         long newestTerm = 0;
         long newestRevision = 0;
-        for (var entry : asked.entrySet()) {
+        for (var entry : responses.entrySet()) {
             StatusResponse status;
             try {
                 status = entry.getValue().get();
@@ -93,25 +93,25 @@ final class LeaderMonitor implements AutoCloseable {
                 seen = new Observation(entry.getKey(), newestTerm);
             }
         }
-        saw(seen, newestRevision, begin, System.nanoTime());
+        recordPoll(seen, newestRevision, begin, System.nanoTime());
     }
 
-    private synchronized void saw(@Nullable Observation seen, long newestRevision, long begin, long end) {
+    private synchronized void recordPoll(@Nullable Observation seen, long newestRevision, long begin, long end) {
         revision = Math.max(revision, newestRevision);
         observation = seen;
         notifyAll();
         if (seen == null) {
             return;
         }
-        if (!seen.equals(calm)) {
-            upheavals.add(new ElectionWindow(calmUntil, end));
-            calm = seen;
-            if (gone != null && gone != seen.leader()) {
-                elections.add(Duration.ofNanos(end - goneNanos));
+        if (!seen.equals(lastLeader)) {
+            electionWindows.add(new ElectionWindow(lastConfirmedNanos, end));
+            lastLeader = seen;
+            if (lostLeader != null && lostLeader != seen.leader()) {
+                elections.add(Duration.ofNanos(end - lostNanos));
             }
-            gone = null;
+            lostLeader = null;
         }
-        calmUntil = begin;
+        lastConfirmedNanos = begin;
     }
 
     /// Returns the leader found by the last poll, or null if it found none.
@@ -121,7 +121,7 @@ final class LeaderMonitor implements AutoCloseable {
     }
 
     /// Waits for a leader other than `member` and returns it. Returns null on timeout.
-    synchronized @Nullable Member awaitLeaderBut(Member member, long timeoutNanos) throws InterruptedException {
+    synchronized @Nullable Member awaitLeaderOtherThan(Member member, long timeoutNanos) throws InterruptedException {
         long begin = System.nanoTime();
         while (observation == null || observation.leader() == member) {
             long left = timeoutNanos - (System.nanoTime() - begin);
@@ -139,18 +139,18 @@ final class LeaderMonitor implements AutoCloseable {
     }
 
     /// Records that `member` is being killed, stopped or frozen. If it is the leader, this starts the election timer.
-    synchronized void goes(Member member) {
-        if (calm != null && calm.leader() == member) {
-            gone = member;
-            goneNanos = System.nanoTime();
+    synchronized void recordLoss(Member member) {
+        if (lastLeader != null && lastLeader.leader() == member) {
+            lostLeader = member;
+            lostNanos = System.nanoTime();
         }
     }
 
     /// Returns the intervals so far in which the leader may have changed.
-    synchronized List<ElectionWindow> upheavals() {
-        var all = new ArrayList<>(upheavals);
+    synchronized List<ElectionWindow> electionWindows() {
+        var all = new ArrayList<>(electionWindows);
         if (observation == null) {
-            all.add(new ElectionWindow(calmUntil, System.nanoTime()));
+            all.add(new ElectionWindow(lastConfirmedNanos, System.nanoTime()));
         }
         return all;
     }

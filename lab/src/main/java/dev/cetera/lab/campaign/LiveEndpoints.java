@@ -23,29 +23,29 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
     /// this interval plus the keepalive timeout.
     private static final long KEEP_ALIVE_SECONDS = 6;
 
-    private static final long KEEP_ALIVE_PATIENCE_SECONDS = 3;
+    private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 3;
 
     /// The odds, as one in this many, that a randomly picked connection is used although it is not connected.
-    private static final int RECKLESS = 20;
+    private static final int DISCONNECTED_ODDS = 20;
 
-    private static final int LARGEST_ANSWER = 64 << 20;
+    private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
     private record Connection(Endpoint door, ManagedChannel channel) {}
 
-    private final List<Connection> ways = new ArrayList<>();
+    private final List<Connection> connections = new ArrayList<>();
 
-    /// Creates the connections. All callbacks run on `stage`.
-    LiveEndpoints(List<Member> members, Executor stage) {
+    /// Creates the connections. All callbacks run on `callbackExecutor`.
+    LiveEndpoints(List<Member> members, Executor callbackExecutor) {
         for (Member member : members) {
             for (int i = 0; i < CONNECTIONS; i++) {
                 ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", member.clientEntrance())
                         .usePlaintext()
-                        .executor(stage)
+                        .executor(callbackExecutor)
                         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                        .keepAliveTimeout(KEEP_ALIVE_PATIENCE_SECONDS, TimeUnit.SECONDS)
-                        .maxInboundMessageSize(LARGEST_ANSWER)
+                        .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                         .build();
-                ways.add(new Connection(new Endpoint(member.name(), channel), channel));
+                connections.add(new Connection(new Endpoint(member.name(), channel), channel));
             }
         }
     }
@@ -54,12 +54,12 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
     /// only adds an unknown outcome to the history, so a few such calls suffice.
     @Override
     public @Nullable Endpoint any(Random random) {
-        Connection connection = ways.get(random.nextInt(ways.size()));
-        for (int i = 0; i < ways.size() && !isConnected(connection); i++) {
-            if (random.nextInt(RECKLESS) == 0) {
+        Connection connection = connections.get(random.nextInt(connections.size()));
+        for (int i = 0; i < connections.size() && !isConnected(connection); i++) {
+            if (random.nextInt(DISCONNECTED_ODDS) == 0) {
                 return connection.door();
             }
-            connection = ways.get(random.nextInt(ways.size()));
+            connection = connections.get(random.nextInt(connections.size()));
         }
         return isConnected(connection) ? connection.door() : null;
     }
@@ -75,6 +75,6 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
 
     @Override
     public void close() {
-        ways.forEach(connection -> connection.channel().shutdownNow());
+        connections.forEach(connection -> connection.channel().shutdownNow());
     }
 }

@@ -46,14 +46,14 @@ final class LiveScheduler implements Scheduler, AutoCloseable {
     /// Runs a task on the scheduler's thread and returns its result.
     ///
     /// @throws IllegalStateException if this task or an earlier one failed
-    <T> T ask(Callable<T> what) throws InterruptedException {
+    <T> T call(Callable<T> what) throws InterruptedException {
         try {
-            T answer = thread.submit(what).get();
+            T result = thread.submit(what).get();
             var failed = failure.get();
             if (failed != null) {
                 throw new IllegalStateException("the workload has failed: " + failed, failed);
             }
-            return answer;
+            return result;
         } catch (ExecutionException e) {
             throw new IllegalStateException("the workload has failed: " + e.getCause(), e.getCause());
         }

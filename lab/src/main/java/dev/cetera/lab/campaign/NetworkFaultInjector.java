@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Injects network faults one at a time, on its own thread, until it is closed.
 final class NetworkFaultInjector implements AutoCloseable {
-    private static final int MOST_CALM_MILLIS = 4000;
+    private static final int MAX_PAUSE_MILLIS = 4000;
 
     private final FaultCluster faultCluster;
     private final EventLog eventLog;
@@ -33,7 +33,7 @@ final class NetworkFaultInjector implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                TimeUnit.MILLISECONDS.sleep(random.nextInt(MOST_CALM_MILLIS));
+                TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
                 happen(Fault.any(faults, random));
             }
         } catch (InterruptedException closed) {
@@ -44,13 +44,13 @@ final class NetworkFaultInjector implements AutoCloseable {
     }
 
     private void happen(Fault fault) throws IOException, InterruptedException {
-        faultCluster.networkTurn().lockInterruptibly();
+        faultCluster.networkLock().lockInterruptibly();
         try {
-            eventLog.begins(fault.name());
+            eventLog.faultStarted(fault.name());
             fault.deed().happen();
         } finally {
-            eventLog.ends(fault.name());
-            faultCluster.networkTurn().unlock();
+            eventLog.faultEnded(fault.name());
+            faultCluster.networkLock().unlock();
         }
     }
 

@@ -34,18 +34,18 @@ final class NetworkFaults {
 
     List<Fault> all() {
         var faults = new ArrayList<Fault>();
-        faults.add(new Fault("answers lost", 10, this::answersLost));
-        faults.add(new Fault("clients cut off", 4, this::clientsCutOff));
-        faults.add(new Fault("clients far away", 4, this::clientsFarAway));
+        faults.add(new Fault("answers lost", 10, this::dropResponses));
+        faults.add(new Fault("clients cut off", 4, this::disconnectClients));
+        faults.add(new Fault("clients far away", 4, this::delayClients));
         if (members.size() > 1) {
-            faults.add(new Fault("one alone", 10, this::oneAlone));
-            faults.add(new Fault("two parted", 8, this::twoParted));
-            faults.add(new Fault("one way between two", 10, this::oneWayBetweenTwo));
-            faults.add(new Fault("one deaf", 5, this::oneDeaf));
-            faults.add(new Fault("one mute", 5, this::oneMute));
-            faults.add(new Fault("delays", 8, this::delays));
-            faults.add(new Fault("throttled", 5, this::throttled));
-            faults.add(new Fault("connections reset", 6, this::connectionsReset));
+            faults.add(new Fault("one alone", 10, this::isolateMember));
+            faults.add(new Fault("two parted", 8, this::partitionPair));
+            faults.add(new Fault("one way between two", 10, this::partitionOneWay));
+            faults.add(new Fault("one deaf", 5, this::blockInbound));
+            faults.add(new Fault("one mute", 5, this::blockOutbound));
+            faults.add(new Fault("delays", 8, this::delayPeers));
+            faults.add(new Fault("throttled", 5, this::throttle));
+            faults.add(new Fault("connections reset", 6, this::resetConnections));
         }
         if (members.size() > 3) {
             faults.add(new Fault("split in two", 8, this::splitInTwo));
@@ -53,97 +53,98 @@ final class NetworkFaults {
         return faults;
     }
 
-    private void answersLost() throws InterruptedException {
-        String member = any();
+    private void dropResponses() throws InterruptedException {
+        String member = randomMember();
         eventLog.note("answers of " + member + " to clients are lost");
         network.set(member, CLIENTS, Conditions.SILENT);
-        wait(3000);
+        sleepUpTo(3000);
         // The requests have arrived; the reset discards their responses.
         network.reset(CLIENTS, member);
         network.set(member, CLIENTS, Conditions.FAIR);
     }
 
-    private void clientsCutOff() throws InterruptedException {
-        String member = any();
-        last("clients are cut off from " + member, both(CLIENTS, member), Conditions.REFUSED, 3000);
+    private void disconnectClients() throws InterruptedException {
+        String member = randomMember();
+        applyTemporarily(
+                "clients are cut off from " + member, bothDirections(CLIENTS, member), Conditions.REFUSED, 3000);
     }
 
-    private void clientsFarAway() throws InterruptedException {
-        var lanes = new ArrayList<DirectedLink>();
+    private void delayClients() throws InterruptedException {
+        var links = new ArrayList<DirectedLink>();
         for (String member : members) {
-            lanes.addAll(both(CLIENTS, member));
+            links.addAll(bothDirections(CLIENTS, member));
         }
-        last("clients are far away", lanes, delay(300), 3000);
+        applyTemporarily("clients are far away", links, delay(300), 3000);
     }
 
-    private void oneAlone() throws InterruptedException {
-        String member = any();
-        last(member + " is alone", around(List.of(member)), silentOrRefused(), 6 * electionMillis);
+    private void isolateMember() throws InterruptedException {
+        String member = randomMember();
+        applyTemporarily(member + " is alone", linksAround(List.of(member)), silentOrRefused(), 6 * electionMillis);
     }
 
     private void splitInTwo() throws InterruptedException {
         var all = new ArrayList<>(members);
         Collections.shuffle(all, random);
         List<String> part = all.subList(0, 2);
-        last(part + " are parted from the rest", around(part), silentOrRefused(), 6 * electionMillis);
+        applyTemporarily(part + " are parted from the rest", linksAround(part), silentOrRefused(), 6 * electionMillis);
     }
 
-    private void twoParted() throws InterruptedException {
-        DirectedLink pair = pair();
-        last(
+    private void partitionPair() throws InterruptedException {
+        DirectedLink pair = randomLink();
+        applyTemporarily(
                 pair.from + " and " + pair.to + " are parted",
-                both(pair.from, pair.to),
+                bothDirections(pair.from, pair.to),
                 silentOrRefused(),
                 6 * electionMillis);
     }
 
-    private void oneWayBetweenTwo() throws InterruptedException {
-        DirectedLink directedLink = pair();
-        last(
+    private void partitionOneWay() throws InterruptedException {
+        DirectedLink directedLink = randomLink();
+        applyTemporarily(
                 "nothing gets from " + directedLink.from + " to " + directedLink.to,
                 List.of(directedLink),
                 Conditions.SILENT,
                 6 * electionMillis);
     }
 
-    private void oneDeaf() throws InterruptedException {
-        String member = any();
-        List<DirectedLink> lanes = around(List.of(member)).stream()
+    private void blockInbound() throws InterruptedException {
+        String member = randomMember();
+        List<DirectedLink> links = linksAround(List.of(member)).stream()
                 .filter(directedLink -> directedLink.to.equals(member))
                 .toList();
-        last(member + " is deaf", lanes, Conditions.SILENT, 6 * electionMillis);
+        applyTemporarily(member + " is deaf", links, Conditions.SILENT, 6 * electionMillis);
     }
 
-    private void oneMute() throws InterruptedException {
-        String member = any();
-        List<DirectedLink> lanes = around(List.of(member)).stream()
+    private void blockOutbound() throws InterruptedException {
+        String member = randomMember();
+        List<DirectedLink> links = linksAround(List.of(member)).stream()
                 .filter(directedLink -> directedLink.from.equals(member))
                 .toList();
-        last(member + " is mute", lanes, Conditions.SILENT, 6 * electionMillis);
+        applyTemporarily(member + " is mute", links, Conditions.SILENT, 6 * electionMillis);
     }
 
-    private void delays() throws InterruptedException {
-        var lanes = new ArrayList<DirectedLink>();
+    private void delayPeers() throws InterruptedException {
+        var links = new ArrayList<DirectedLink>();
         for (String member : members) {
-            lanes.addAll(around(List.of(member)));
+            links.addAll(linksAround(List.of(member)));
         }
         // A round trip takes up to half an election timeout, so elections occur and sometimes succeed.
-        last("messages take long", lanes, delay(electionMillis / 4), 6 * electionMillis);
+        applyTemporarily("messages take long", links, delay(electionMillis / 4), 6 * electionMillis);
     }
 
-    private void throttled() throws InterruptedException {
-        String member = any();
+    private void throttle() throws InterruptedException {
+        String member = randomMember();
         long rate = 2_000L + random.nextInt(60_000);
-        last(
+        applyTemporarily(
                 member + " gets " + rate + " bytes a second at most",
-                around(List.of(member)).stream()
+                linksAround(List.of(member)).stream()
                         .filter(directedLink -> directedLink.to.equals(member))
                         .toList(),
                 Conditions.FAIR.withRate(rate),
                 6 * electionMillis);
     }
 
-    private void connectionsReset() {
+    private void resetConnections() {
         eventLog.note("connections between members are reset");
         for (String one : members) {
             for (String other : members) {
@@ -154,57 +155,57 @@ final class NetworkFaults {
         }
     }
 
-    private void last(String what, List<DirectedLink> lanes, Conditions conditions, int mostMillis)
+    private void applyTemporarily(String description, List<DirectedLink> links, Conditions conditions, int maxMillis)
             throws InterruptedException {
         boolean silent = conditions.passage() == Conditions.LinkState.SILENT;
-        eventLog.note(what + (silent ? ", silently" : ""));
-        lanes.forEach(directedLink -> network.set(directedLink.from, directedLink.to, conditions));
-        wait(mostMillis);
+        eventLog.note(description + (silent ? ", silently" : ""));
+        links.forEach(directedLink -> network.set(directedLink.from, directedLink.to, conditions));
+        sleepUpTo(maxMillis);
         if (silent && random.nextBoolean()) {
-            lanes.forEach(directedLink -> network.reset(directedLink.from, directedLink.to));
+            links.forEach(directedLink -> network.reset(directedLink.from, directedLink.to));
         }
-        lanes.forEach(directedLink -> network.set(directedLink.from, directedLink.to, Conditions.FAIR));
-        eventLog.note("no longer: " + what);
+        links.forEach(directedLink -> network.set(directedLink.from, directedLink.to, Conditions.FAIR));
+        eventLog.note("no longer: " + description);
     }
 
-    private void wait(int mostMillis) throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(random.nextInt(mostMillis));
+    private void sleepUpTo(int maxMillis) throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(random.nextInt(maxMillis));
     }
 
     private Conditions silentOrRefused() {
         return random.nextBoolean() ? Conditions.SILENT : Conditions.REFUSED;
     }
 
-    private Conditions delay(int mostMillis) {
-        long most = TimeUnit.MILLISECONDS.toNanos(1 + random.nextInt(mostMillis));
-        return Conditions.FAIR.withDelay(most / 2, most / 2 + 1);
+    private Conditions delay(int maxMillis) {
+        long maxNanos = TimeUnit.MILLISECONDS.toNanos(1 + random.nextInt(maxMillis));
+        return Conditions.FAIR.withDelay(maxNanos / 2, maxNanos / 2 + 1);
     }
 
-    private String any() {
+    private String randomMember() {
         return members.get(random.nextInt(members.size()));
     }
 
-    private DirectedLink pair() {
+    private DirectedLink randomLink() {
         int from = random.nextInt(members.size());
         int to = (from + 1 + random.nextInt(members.size() - 1)) % members.size();
         return new DirectedLink(members.get(from), members.get(to));
     }
 
-    private static List<DirectedLink> both(String one, String other) {
+    private static List<DirectedLink> bothDirections(String one, String other) {
         return List.of(new DirectedLink(one, other), new DirectedLink(other, one));
     }
 
     /// Returns all links between `inside` and the other members. Unidentified peers count as outside.
-    private List<DirectedLink> around(List<String> inside) {
-        var lanes = new ArrayList<DirectedLink>();
+    private List<DirectedLink> linksAround(List<String> inside) {
+        var links = new ArrayList<DirectedLink>();
         for (String member : inside) {
             for (String other : members) {
                 if (!inside.contains(other)) {
-                    lanes.addAll(both(member, other));
+                    links.addAll(bothDirections(member, other));
                 }
             }
-            lanes.addAll(both(Network.SOMEBODY, member));
+            links.addAll(bothDirections(Network.SOMEBODY, member));
         }
-        return lanes;
+        return links;
     }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /// Confined to the round's thread.
 final class ProcessFaults {
     private static final int CRASHES = 7;
-    private static final long LONGEST_LOOP_NANOS = TimeUnit.SECONDS.toNanos(15);
+    private static final long MAX_LOOP_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final FaultCluster faultCluster;
     private final Compactor compactor;
@@ -33,8 +33,8 @@ final class ProcessFaults {
         faults.add(new Fault("kill one", 18, this::killOne));
         faults.add(new Fault("kill all", 8, this::killAll));
         faults.add(new Fault("stop one", 8, this::stopOne));
-        faults.add(new Fault("freeze one briefly", 8, () -> freeze(one(), electionMillis)));
-        faults.add(new Fault("freeze one for long", 10, () -> freeze(one(), 6 * electionMillis)));
+        faults.add(new Fault("freeze one briefly", 8, () -> freeze(singleVictim(), electionMillis)));
+        faults.add(new Fault("freeze one for long", 10, () -> freeze(singleVictim(), 6 * electionMillis)));
         faults.add(new Fault("crash loop", 8, this::crashLoop));
         faults.add(new Fault("kill in a defragmentation", 6, this::killDefragmenting));
         faults.add(new Fault("kill in a compaction", 6, this::killCompacting));
@@ -45,7 +45,7 @@ final class ProcessFaults {
         return faults;
     }
 
-    private List<Member> one() {
+    private List<Member> singleVictim() {
         return List.of(faultCluster.victim());
     }
 
@@ -53,7 +53,7 @@ final class ProcessFaults {
         Member victim = faultCluster.victim();
         faultCluster.note("kill " + victim.name());
         faultCluster.kill(victim);
-        faultCluster.anyWhile(4000);
+        faultCluster.sleepUpTo(4000);
         faultCluster.revive();
     }
 
@@ -64,7 +64,7 @@ final class ProcessFaults {
         for (Member victim : victims) {
             faultCluster.kill(victim);
         }
-        faultCluster.anyWhile(1000);
+        faultCluster.sleepUpTo(1000);
         faultCluster.revive();
     }
 
@@ -80,18 +80,18 @@ final class ProcessFaults {
         Member victim = faultCluster.victim();
         faultCluster.note("stop " + victim.name());
         faultCluster.stop(victim);
-        faultCluster.anyWhile(1000);
+        faultCluster.sleepUpTo(1000);
         faultCluster.revive();
     }
 
-    private void freeze(List<Member> victims, int mostMillis) throws IOException, InterruptedException {
+    private void freeze(List<Member> victims, int maxMillis) throws IOException, InterruptedException {
         faultCluster.note("freeze " + names(victims));
         for (Member victim : victims) {
-            faultCluster.watchman().goes(victim);
+            faultCluster.leaderMonitor().recordLoss(victim);
             victim.freeze();
         }
         try {
-            faultCluster.anyWhile(mostMillis);
+            faultCluster.sleepUpTo(maxMillis);
         } finally {
             for (Member victim : victims) {
                 victim.thaw();
@@ -105,10 +105,10 @@ final class ProcessFaults {
         int crashes = 2 + faultCluster.random().nextInt(CRASHES);
         faultCluster.note("kill " + victim.name() + " " + crashes + " times");
         long begin = System.nanoTime();
-        for (int i = 0; i < crashes && System.nanoTime() - begin < LONGEST_LOOP_NANOS; i++) {
+        for (int i = 0; i < crashes && System.nanoTime() - begin < MAX_LOOP_NANOS; i++) {
             faultCluster.kill(victim);
             faultCluster.revive(victim);
-            faultCluster.anyWhile(faultCluster.startMillis());
+            faultCluster.sleepUpTo(faultCluster.startMillis());
         }
         faultCluster.kill(victim);
         faultCluster.revive();
@@ -120,10 +120,10 @@ final class ProcessFaults {
         ListenableFuture<DefragmentResponse> call = MaintenanceGrpc.newFutureStub(
                         faultCluster.cluster().direct(victim).channel())
                 .defragment(DefragmentRequest.getDefaultInstance());
-        faultCluster.anyWhile(30);
+        faultCluster.sleepUpTo(30);
         faultCluster.kill(victim);
         call.cancel(true);
-        faultCluster.anyWhile(500);
+        faultCluster.sleepUpTo(500);
         faultCluster.revive();
     }
 
@@ -131,9 +131,9 @@ final class ProcessFaults {
         Member victim = faultCluster.victim();
         faultCluster.note("kill " + victim.name() + " in a compaction");
         compactor.compact(faultCluster.cluster().direct(victim).channel(), victim.name());
-        faultCluster.anyWhile(60);
+        faultCluster.sleepUpTo(60);
         faultCluster.kill(victim);
-        faultCluster.anyWhile(500);
+        faultCluster.sleepUpTo(500);
         faultCluster.revive();
     }
 

@@ -60,7 +60,7 @@ final class Progress implements AutoCloseable {
     }
 
     /// Prints a permanent line above the status line.
-    synchronized void say(String line) {
+    synchronized void println(String line) {
         erase();
         out.println(line);
         if (terminal) {

@@ -32,8 +32,8 @@ final class Report {
                 "%nelections: %s%nno write for more than an election timeout: %s%n"
                         + "watches: %,d events over %,d streams; snapshots to members: %,d; databases compared: %,d%n"
                         + "%d %s: all promises kept%s%n",
-                spread(campaignStats.elections()),
-                spread(campaignStats.outages()),
+                distribution(campaignStats.elections()),
+                distribution(campaignStats.outages()),
                 campaignStats.events(),
                 campaignStats.legs(),
                 campaignStats.snapshots(),
@@ -51,7 +51,7 @@ final class Report {
                 Locale.ROOT, "%-28s %,10d %,10d %,10d%n", name, row.answered(), row.refused(), row.unknown()));
     }
 
-    private static String spread(List<Duration> values) {
+    private static String distribution(List<Duration> values) {
         if (values.isEmpty()) {
             return "none";
         }

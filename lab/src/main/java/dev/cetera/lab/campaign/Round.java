@@ -37,7 +37,7 @@ final class Round {
     /// The `--snapshot-count`, low enough that a round exercises snapshots and log compaction.
     private static final int SNAPSHOT_COUNT = 1000;
 
-    private static final Duration CALL = Duration.ofSeconds(5);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
     /// How long to wait for an idle member to commit its backend. Both etcd and Cetera commit every 100 ms.
     private static final long COMMIT_MILLIS = 1000;
@@ -51,7 +51,7 @@ final class Round {
 
     /// How long clients keep running after recovery. Members must respond to every call, at least with a timeout
     /// error; a call that a member has lost stays pending and is detected.
-    private static final long PEACE_MILLIS = 5000;
+    private static final long QUIET_PERIOD_MILLIS = 5000;
 
     private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final ByteString LAST_KEY = ByteString.copyFromUtf8("the end");
@@ -69,14 +69,14 @@ final class Round {
     private final Map<Member, FakeTimeClock> clocks = new HashMap<>();
     private @Nullable History history;
 
-    private Round(Settings settings, long seed, Path directory, Consumer<String> say, Consumer<String> status)
+    private Round(Settings settings, long seed, Path directory, Consumer<String> log, Consumer<String> status)
             throws IOException {
         this.settings = settings;
         this.directory = directory;
         this.random = new Random(seed);
         this.clientsRandom = new Random(~seed);
         this.status = status;
-        this.eventLog = new EventLog(directory.resolve("events.txt"), System.nanoTime(), say);
+        this.eventLog = new EventLog(directory.resolve("events.txt"), System.nanoTime(), log);
     }
 
     /// Runs a round and returns its statistics. `log` receives a line for each event, and `status` the current
@@ -85,17 +85,19 @@ final class Round {
     /// @throws AssertionError if a guarantee was violated or another error occurred; the evidence is then in
     ///     `directory`
     static CampaignStats run(
-            Settings settings, long seed, Path directory, Consumer<String> say, Consumer<String> status)
+            Settings settings, long seed, Path directory, Consumer<String> log, Consumer<String> status)
             throws IOException, InterruptedException {
-        var round = new Round(settings, seed, directory, say, status);
+        var round = new Round(settings, seed, directory, log, status);
         try (Network _ = round.network) {
             return round.run();
-        } catch (IOException | RuntimeException | Error broken) {
+        } catch (IOException | RuntimeException | Error failure) {
             awaitEndAfterCtrlC();
-            round.eventLog.note(broken.toString());
+            round.eventLog.note(failure.toString());
             round.eventLog.note("to try it again: " + settings.again(seed));
-            round.keepEvidence(broken);
-            throw broken instanceof AssertionError promise ? promise : new AssertionError(broken.toString(), broken);
+            round.keepEvidence(failure);
+            throw failure instanceof AssertionError assertion
+                    ? assertion
+                    : new AssertionError(failure.toString(), failure);
         } finally {
             round.eventLog.close();
             round.disks.values().forEach(SmallDisk::close);
@@ -113,9 +115,9 @@ final class Round {
     }
 
     /// Saves the evidence, disk space permitting. The failure is reported even if saving fails.
-    private void keepEvidence(Throwable broken) {
+    private void keepEvidence(Throwable failure) {
         try {
-            new FailureArtifacts(directory).keep(broken, history);
+            new FailureArtifacts(directory).keep(failure, history);
             for (SmallDisk disk : disks.values()) {
                 disk.keep();
             }
@@ -130,64 +132,64 @@ final class Round {
                 "--election-timeout=" + settings.electionMillis(),
                 "--heartbeat-interval=" + settings.electionMillis() / 10);
         try (Cluster cluster = Cluster.behind(network, directory, settings.members(), flags)) {
-            Map<Member, Program> programs = equip(cluster);
+            Map<Member, Program> programs = setUpMembers(cluster);
             long begin = System.nanoTime();
             cluster.start(cluster.members().stream().map(programs::get).toList());
             int startMillis = Math.toIntExact((System.nanoTime() - begin) / 1_000_000);
             cluster.introduce(network);
             try (LeaderMonitor leaderMonitor = LeaderMonitor.over(cluster.members());
-                    LiveScheduler stage = new LiveScheduler();
-                    LiveEndpoints doors = new LiveEndpoints(cluster.members(), stage.executor())) {
-                var workload = new Workload(stage, doors, profile(), clientsRandom);
+                    LiveScheduler scheduler = new LiveScheduler();
+                    LiveEndpoints endpoints = new LiveEndpoints(cluster.members(), scheduler.executor())) {
+                var workload = new Workload(scheduler, endpoints, profile(), clientsRandom);
                 var faultCluster =
                         new FaultCluster(cluster, network, leaderMonitor, eventLog, random, programs, startMillis);
-                return run(faultCluster, stage, workload);
+                return run(faultCluster, scheduler, workload);
             }
         }
     }
 
-    private CampaignStats run(FaultCluster faultCluster, LiveScheduler stage, Workload workload)
+    private CampaignStats run(FaultCluster faultCluster, LiveScheduler scheduler, Workload workload)
             throws IOException, InterruptedException {
-        var compactor = new Compactor(faultCluster.watchman()::revision, random);
-        stage.in(0, workload::begin);
-        stage.in(STATUS_NANOS, () -> beat(stage, workload, 0));
+        var compactor = new Compactor(faultCluster.leaderMonitor()::revision, random);
+        scheduler.in(0, workload::begin);
+        scheduler.in(STATUS_NANOS, () -> reportStatus(scheduler, workload, 0));
         try {
-            trouble(faultCluster, compactor);
+            injectFaults(faultCluster, compactor);
             heal(faultCluster);
-            history = settled(stage, workload, compactor);
+            history = awaitFinalHistory(scheduler, workload, compactor);
         } finally {
             if (history == null) {
-                history = compactor.into(stage.ask(() -> workload.history(false, settings.members())));
+                history = compactor.into(scheduler.call(() -> workload.history(false, settings.members())));
             }
         }
         var timeTolerance = new TimeTolerance(
-                CLOCK_RATE, OVERDUE_NANOS, faultCluster.watchman().upheavals());
+                CLOCK_RATE, OVERDUE_NANOS, faultCluster.leaderMonitor().electionWindows());
         eventLog.note("comparing the members");
         var _ = faultCluster.cluster().awaitSame();
-        int compared = compared(faultCluster);
+        int compared = compareBackends(faultCluster);
         if (settings.leavings() == Settings.FileRetention.KEPT) {
             new FailureArtifacts(directory).keep(history);
         }
         eventLog.note("checking " + history.operations().size() + " calls");
         return new HistoryEvaluation(settings, history, timeTolerance)
-                .tale(
-                        stage.ask(workload::tally),
+                .evaluate(
+                        scheduler.call(workload::tally),
                         eventLog.faults(),
-                        faultCluster.watchman().elections(),
+                        faultCluster.leaderMonitor().elections(),
                         compared,
                         snapshots(faultCluster.cluster()));
     }
 
     /// Gives the members small disks and fake clocks, each in about half of all rounds if the machine supports it.
     /// Returns each member's program.
-    private Map<Member, Program> equip(Cluster cluster) throws IOException, InterruptedException {
-        boolean small = random.nextBoolean() && settings.means().contains(Settings.Capability.DISKS);
-        boolean timed = random.nextBoolean() && settings.means().contains(Settings.Capability.CLOCKS);
-        Path library = timed ? FakeTimeClock.library() : null;
+    private Map<Member, Program> setUpMembers(Cluster cluster) throws IOException, InterruptedException {
+        boolean smallDisks = random.nextBoolean() && settings.means().contains(Settings.Capability.DISKS);
+        boolean fakeClocks = random.nextBoolean() && settings.means().contains(Settings.Capability.CLOCKS);
+        Path library = fakeClocks ? FakeTimeClock.library() : null;
         var programs = new HashMap<Member, Program>();
         for (Member member : cluster.members()) {
             programs.put(member, settings.program());
-            if (small) {
+            if (smallDisks) {
                 disks.put(member, SmallDisk.mount(member.dataDir()));
             }
             if (library != null) {
@@ -224,23 +226,23 @@ final class Round {
     }
 
     /// Reports the status and reschedules itself. Runs on the clients' thread.
-    private void beat(LiveScheduler stage, Workload workload, int before) {
+    private void reportStatus(LiveScheduler scheduler, Workload workload, int before) {
         var total = workload.tally().total();
         int calls = total.answered() + total.refused() + total.unknown();
         int faults =
                 eventLog.faults().values().stream().mapToInt(Integer::intValue).sum();
         status.accept(String.format(
                 "%d faults, %,d calls, %,d/s  %s", faults, calls, 2 * (calls - before), eventLog.current()));
-        stage.in(STATUS_NANOS, () -> beat(stage, workload, calls));
+        scheduler.in(STATUS_NANOS, () -> reportStatus(scheduler, workload, calls));
     }
 
-    private void trouble(FaultCluster faultCluster, Compactor compactor) throws IOException, InterruptedException {
+    private void injectFaults(FaultCluster faultCluster, Compactor compactor) throws IOException, InterruptedException {
         var faults = new ArrayList<Fault>(new ProcessFaults(faultCluster, compactor, settings.electionMillis()).all());
         faults.addAll(new SnapshotFaults(faultCluster).all());
         faults.addAll(new DiskFaults(faultCluster, disks).all());
         faults.addAll(new ClockFaults(faultCluster, clocks).all());
         // Let the clients write some data before the first fault.
-        faultCluster.anyWhile(2000);
+        faultCluster.sleepUpTo(2000);
         long begin = System.nanoTime();
         try (var _ = new NetworkFaultInjector(
                 faultCluster, eventLog, new Random(random.nextLong()), settings.electionMillis())) {
@@ -248,15 +250,15 @@ final class Round {
                 // Restart members that exited since the last fault, so that the next fault finds them running.
                 faultCluster.revive();
                 Fault fault = Fault.any(faults, random);
-                eventLog.begins(fault.name());
+                eventLog.faultStarted(fault.name());
                 fault.deed().happen();
-                eventLog.ends(fault.name());
+                eventLog.faultEnded(fault.name());
                 if (random.nextInt(4) > 0) {
                     // Members start slowly on a busy machine, and most faults should hit members that are already
                     // serving.
-                    var _ = faultCluster.becomesHealthy(RECOVERY_NANOS);
+                    var _ = faultCluster.awaitAllHealthy(RECOVERY_NANOS);
                 }
-                faultCluster.anyWhile(3000);
+                faultCluster.sleepUpTo(3000);
             }
         }
     }
@@ -278,11 +280,12 @@ final class Round {
     }
 
     /// Waits for all calls and watches to complete, and returns the full history.
-    private History settled(LiveScheduler stage, Workload workload, Compactor compactor) throws InterruptedException {
-        stage.in(0, workload::goOnInPeace);
-        TimeUnit.MILLISECONDS.sleep(PEACE_MILLIS);
-        stage.in(0, workload::end);
-        Await.await("every call has its outcome", Cluster.PATIENCE, () -> stage.ask(workload::isIdle));
+    private History awaitFinalHistory(LiveScheduler scheduler, Workload workload, Compactor compactor)
+            throws InterruptedException {
+        scheduler.in(0, workload::goOnInPeace);
+        TimeUnit.MILLISECONDS.sleep(QUIET_PERIOD_MILLIS);
+        scheduler.in(0, workload::end);
+        Await.await("every call has its outcome", Cluster.PATIENCE, () -> scheduler.call(workload::isIdle));
         if (!isCetera()) {
             // etcd does not signal when a watch has received all events.
             TimeUnit.SECONDS.sleep(2);
@@ -293,7 +296,7 @@ final class Round {
         Await.await(
                 "every watch runs and has been told of everything",
                 Cluster.PATIENCE,
-                () -> settled.addAll(stage.ask(() -> workload.isSettled()
+                () -> settled.addAll(scheduler.call(() -> workload.isSettled()
                         ? List.of(workload.history(true, settings.members()))
                         : List.<History>of())));
         return compactor.into(settled.getFirst());
@@ -302,12 +305,12 @@ final class Round {
     /// Kills all members once they have applied and committed the same entries, and compares their backends.
     /// Returns how many matched another one. A late lease expiry can leave members at different indexes; those are
     /// not compared.
-    private int compared(FaultCluster faultCluster) throws IOException, InterruptedException {
+    private int compareBackends(FaultCluster faultCluster) throws IOException, InterruptedException {
         Cluster cluster = faultCluster.cluster();
         var last = new AtomicLong();
         cluster.eventually("a last write is acknowledged", () -> {
             last.set(cluster.direct(cluster.member(0))
-                    .kv(CALL)
+                    .kv(CALL_TIMEOUT)
                     .put(PutRequest.newBuilder().setKey(LAST_KEY).build())
                     .getHeader()
                     .getRevision());

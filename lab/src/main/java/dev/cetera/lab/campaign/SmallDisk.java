@@ -24,13 +24,13 @@ final class SmallDisk implements AutoCloseable {
 
     private final Path directory;
     private final Path ballast;
-    private final Thread atTheEnd;
+    private final Thread shutdownHook;
     private boolean mounted = true;
 
     private SmallDisk(Path directory) {
         this.directory = directory;
         this.ballast = directory.resolve("ballast");
-        this.atTheEnd = new Thread(this::unmount, "unmount " + directory);
+        this.shutdownHook = new Thread(this::unmount, "unmount " + directory);
     }
 
     /// Returns whether this process can mount file systems, by trying it under `directory`.
@@ -55,7 +55,7 @@ final class SmallDisk implements AutoCloseable {
             throw new IOException("mount of a tmpfs at " + directory + " ended with " + code);
         }
         var disk = new SmallDisk(directory);
-        Runtime.getRuntime().addShutdownHook(disk.atTheEnd);
+        Runtime.getRuntime().addShutdownHook(disk.shutdownHook);
         return disk;
     }
 
@@ -119,7 +119,7 @@ final class SmallDisk implements AutoCloseable {
     @Override
     public void close() {
         if (mounted) {
-            Runtime.getRuntime().removeShutdownHook(atTheEnd);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
             unmount();
         }
     }

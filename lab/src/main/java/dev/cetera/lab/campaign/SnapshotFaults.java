@@ -52,9 +52,9 @@ final class SnapshotFaults {
 
     private void lag(FollowUp followUp) throws IOException, InterruptedException {
         Member receiver = faultCluster.follower();
-        faultCluster.networkTurn().lock();
+        faultCluster.networkLock().lock();
         try {
-            if (!faultCluster.becomesHealthy(TimeUnit.SECONDS.toNanos(HEALTHY_SECONDS))) {
+            if (!faultCluster.awaitAllHealthy(TimeUnit.SECONDS.toNanos(HEALTHY_SECONDS))) {
                 faultCluster.note("nobody can be spared");
                 return;
             }
@@ -74,41 +74,42 @@ final class SnapshotFaults {
                     .network()
                     .awaitSnapshot(receiver.name(), seen, TimeUnit.SECONDS.toNanos(SNAPSHOT_SECONDS));
             faultCluster.note(begun ? "a snapshot is on its way to " + receiver.name() : "no snapshot was needed");
-            faultCluster.anyWhile(300);
+            faultCluster.sleepUpTo(300);
             followUp.happen(receiver);
         } finally {
             for (Member sender : faultCluster.cluster().others(receiver)) {
                 faultCluster.network().set(sender.name(), receiver.name(), Conditions.FAIR);
             }
-            faultCluster.networkTurn().unlock();
+            faultCluster.networkLock().unlock();
         }
     }
 
     private void killReceiver(Member receiver) throws IOException, InterruptedException {
         faultCluster.note("kill " + receiver.name());
         faultCluster.kill(receiver);
-        faultCluster.anyWhile(500);
+        faultCluster.sleepUpTo(500);
         faultCluster.revive(receiver);
     }
 
     private void killSender(Member receiver) throws IOException, InterruptedException {
-        Member leader = faultCluster.watchman().leader();
+        Member leader = faultCluster.leaderMonitor().leader();
         if (leader != null && leader != receiver) {
             faultCluster.note("kill " + leader.name());
             faultCluster.kill(leader);
-            faultCluster.anyWhile(1000);
+            faultCluster.sleepUpTo(1000);
             faultCluster.revive(leader);
         }
     }
 
     /// Grows the raft log without changing any key, using write transactions whose comparison always fails. Returns
     /// the number of responses.
-    private int fill(Member but) throws InterruptedException {
-        Member through = faultCluster.watchman().awaitLeaderBut(but, TimeUnit.SECONDS.toNanos(LEADER_SECONDS));
-        if (through == null) {
+    private int fill(Member excluded) throws InterruptedException {
+        Member target =
+                faultCluster.leaderMonitor().awaitLeaderOtherThan(excluded, TimeUnit.SECONDS.toNanos(LEADER_SECONDS));
+        if (target == null) {
             return 0;
         }
-        RawConnection rawConnection = faultCluster.cluster().direct(through);
+        RawConnection rawConnection = faultCluster.cluster().direct(target);
         rawConnection.channel().resetConnectBackoff();
         var request = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
@@ -120,28 +121,28 @@ final class SnapshotFaults {
                         .setRequestPut(PutRequest.newBuilder().setKey(NEVER_WRITTEN)))
                 .build();
         var kv = KVGrpc.newStub(rawConnection.channel()).withDeadlineAfter(FILL_SECONDS, TimeUnit.SECONDS);
-        var free = new Semaphore(IN_FLIGHT);
-        var answered = new AtomicInteger();
-        for (int sent = 0; answered.get() < ENTRIES && sent < 2 * ENTRIES; sent++) {
-            free.acquire();
+        var permits = new Semaphore(IN_FLIGHT);
+        var responses = new AtomicInteger();
+        for (int sent = 0; responses.get() < ENTRIES && sent < 2 * ENTRIES; sent++) {
+            permits.acquire();
             kv.txn(request, new StreamObserver<>() {
                 @Override
                 public void onNext(TxnResponse response) {
-                    answered.incrementAndGet();
+                    responses.incrementAndGet();
                 }
 
                 @Override
                 public void onError(Throwable error) {
-                    free.release();
+                    permits.release();
                 }
 
                 @Override
                 public void onCompleted() {
-                    free.release();
+                    permits.release();
                 }
             });
         }
-        free.acquire(IN_FLIGHT);
-        return answered.get();
+        permits.acquire(IN_FLIGHT);
+        return responses.get();
     }
 }

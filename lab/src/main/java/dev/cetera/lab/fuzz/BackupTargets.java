@@ -38,7 +38,7 @@ final class BackupTargets {
     static FuzzTarget segment() throws IOException {
         return FuzzTarget.of(
                         "backup-log",
-                        List.of(written(1), written(3)),
+                        List.of(seedSegment(1), seedSegment(3)),
                         Set.of(BackupException.class),
                         BackupTargets::read)
                 .with(BackupTargets::mutateRecords)
@@ -47,7 +47,7 @@ final class BackupTargets {
                 .within(new Budget(8L << 20, 20_000, 2_000));
     }
 
-    private static byte[] written(int commits) throws IOException {
+    private static byte[] seedSegment(int commits) throws IOException {
         var disk = new FakeDisk(1);
         try (var writer = BackupWriter.open(disk, DIRECTORY, _ -> {})) {
             writer.startChain(7, new Position(1, 0, null, 1000, 1));

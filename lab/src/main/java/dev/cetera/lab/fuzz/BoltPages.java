@@ -32,7 +32,7 @@ final class BoltPages {
         int page = random.nextInt(8) == 0 ? random.nextInt(2) : 2 + random.nextInt(pages - 2);
         int at = page * pageSize;
         if (page < 2) {
-            meta(file, at, pages, random);
+            mutateMeta(file, at, pages, random);
             return changed;
         }
         switch (random.nextInt(8)) {
@@ -41,8 +41,8 @@ final class BoltPages {
                 // Keep the page ID, and copy the rest from another page.
                 copy(changed, at, random.nextInt(pages) * pageSize, pageSize, 8);
             }
-            case 2 -> header(file, at, random);
-            case 3, 4, 5 -> element(file, at, pageSize, pages, random);
+            case 2 -> mutateHeader(file, at, random);
+            case 3, 4, 5 -> mutateElement(file, at, pageSize, pages, random);
             case 6 -> {
                 int inside = at + HEADER + random.nextInt(pageSize - HEADER);
                 changed[inside] = (byte) random.nextInt();
@@ -70,7 +70,7 @@ final class BoltPages {
                 Arrays.copyOfRange(file, from + skipped, from + pageSize), 0, file, to + skipped, pageSize - skipped);
     }
 
-    private static void meta(ByteBuffer file, int at, int pages, Random random) {
+    private static void mutateMeta(ByteBuffer file, int at, int pages, Random random) {
         switch (random.nextInt(7)) {
             case 0 -> file.putInt(at + 24, random.nextBoolean() ? 1024 << random.nextInt(15) : random.nextInt());
             case 1 -> file.putLong(at + 32, random.nextInt(pages + 2));
@@ -82,7 +82,7 @@ final class BoltPages {
         }
     }
 
-    private static void header(ByteBuffer file, int at, Random random) {
+    private static void mutateHeader(ByteBuffer file, int at, Random random) {
         switch (random.nextInt(4)) {
             case 0 -> file.putLong(at, Havoc.extreme(random));
             case 1 -> file.putShort(at + 8, (short) (1 << random.nextInt(6)));
@@ -91,10 +91,10 @@ final class BoltPages {
         }
     }
 
-    private static void element(ByteBuffer file, int at, int pageSize, int pages, Random random) {
+    private static void mutateElement(ByteBuffer file, int at, int pageSize, int pages, Random random) {
         int count = Math.min(file.getShort(at + 10) & 0xffff, (pageSize - HEADER) / ELEMENT);
         if (count == 0) {
-            header(file, at, random);
+            mutateHeader(file, at, random);
             return;
         }
         int element = at + HEADER + ELEMENT * random.nextInt(count);

@@ -8,12 +8,12 @@ import java.util.Arrays;
 /// other threads are harmless. The class is public because its callers are loaded by [InstrumentedClasses] and so
 /// belong to a different runtime package.
 public final class Coverage {
-    private static final int PLACES = 1 << 16;
+    private static final int PROBES = 1 << 16;
 
-    private static final byte[] COUNTS = new byte[PLACES];
+    private static final byte[] COUNTS = new byte[PROBES];
 
     /// For each probe, a bit set of the hit count buckets seen so far: 1, 2, 3, 4-7, 8-15, 16-31, 32-127, 128 and more.
-    private static final byte[] SEEN = new byte[PLACES];
+    private static final byte[] SEEN = new byte[PROBES];
 
     private static int reached;
 
@@ -21,7 +21,7 @@ public final class Coverage {
 
     /// Called by instrumented code.
     public static void hit(int place) {
-        int at = place & (PLACES - 1);
+        int at = place & (PROBES - 1);
         if (COUNTS[at] != -1) {
             COUNTS[at]++;
         }
@@ -42,7 +42,7 @@ public final class Coverage {
     /// hit count bucket.
     public static boolean foundMore() {
         boolean more = false;
-        for (int i = 0; i < PLACES; i++) {
+        for (int i = 0; i < PROBES; i++) {
             if (COUNTS[i] == 0) {
                 continue;
             }

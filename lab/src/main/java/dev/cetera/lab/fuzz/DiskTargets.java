@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
 
 /// Fuzz targets for WAL and snapshot files.
 final class DiskTargets {
-    private static final Path LOG = Path.of("/member/wal");
+    private static final Path WAL_DIR = Path.of("/member/wal");
     private static final Path SNAPSHOTS = Path.of("/member/snap");
     private static final WalOptions SMALL = new WalOptions(2048);
     private static final Wal.Metadata METADATA = new Wal.Metadata(0x1234, 0xabcd);
@@ -39,16 +39,15 @@ final class DiskTargets {
     /// Returns a target for a WAL directory. It lists the snapshot records, reads the WAL, opens it with repair,
     /// appends an entry and reads it again.
     static FuzzTarget log() throws IOException {
-        return FuzzTarget.of(
-                        "wal", List.of(writtenLog(3), writtenLog(40)), Set.of(IOException.class), DiskTargets::readLog)
+        return FuzzTarget.of("wal", List.of(seedWal(3), seedWal(40)), Set.of(IOException.class), DiskTargets::readWal)
                 .with(Bundle.within(WalFrames.MUTATION, Havoc.ONCE), Bundle.within(WalFrames.MUTATION))
                 .repairedBy(Bundle.each(WalFrames::repair))
                 .within(new Budget(16L << 20, 100, 2_000));
     }
 
-    private static byte[] writtenLog(int entries) throws IOException {
+    private static byte[] seedWal(int entries) throws IOException {
         var disk = new FakeDisk(1);
-        try (var wal = Wal.create(disk, LOG, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, WAL_DIR, METADATA, SMALL)) {
             for (int i = 1; i <= entries; i++) {
                 var type = i % 7 == 0 ? EntryType.CONF_CHANGE : EntryType.NORMAL;
                 wal.append(
@@ -61,8 +60,8 @@ final class DiskTargets {
             }
         }
         var bundle = new Bundle(List.of());
-        for (var name : disk.list(LOG)) {
-            bundle = bundle.and(name, withoutTail(disk.bytes(LOG.resolve(name))));
+        for (var name : disk.list(WAL_DIR)) {
+            bundle = bundle.and(name, withoutTail(disk.bytes(WAL_DIR.resolve(name))));
         }
         return bundle.pack();
     }
@@ -89,21 +88,21 @@ final class DiskTargets {
         return disk;
     }
 
-    private static String readLog(byte[] input) throws IOException {
-        var disk = disk(input, LOG);
-        var marks = Wal.validSnapshots(disk, LOG);
+    private static String readWal(byte[] input) throws IOException {
+        var disk = disk(input, WAL_DIR);
+        var marks = Wal.validSnapshots(disk, WAL_DIR);
         var start = marks.isEmpty() ? Wal.SnapshotMark.NONE : marks.get(Math.floorMod(input.length, marks.size()));
         IOException unreadable = null;
         Wal.Replay read = null;
         try {
-            read = Wal.read(disk, LOG, start);
+            read = Wal.read(disk, WAL_DIR, start);
             requireConsecutive(read, start);
-        } catch (IOException refused) {
-            unreadable = refused;
+        } catch (IOException failure) {
+            unreadable = failure;
         }
         Wal.Replay opened;
         Entry more;
-        try (var log = openLog(disk, start)) {
+        try (var log = openWal(disk, start)) {
             opened = log.replay;
             requireConsecutive(opened, start);
             long last = opened.entries().isEmpty()
@@ -121,7 +120,7 @@ final class DiskTargets {
         }
         var expected = new ArrayList<>(opened.entries());
         expected.add(more);
-        try (var again = openLog(disk, start)) {
+        try (var again = openWal(disk, start)) {
             if (!again.replay.entries().equals(expected)) {
                 throw new AssertionError("wrote " + expected + " but read " + again.replay.entries());
             }
@@ -137,8 +136,8 @@ final class DiskTargets {
         }
     }
 
-    private static OpenLog openLog(FakeDisk disk, Wal.SnapshotMark start) throws IOException {
-        var opened = Wal.open(disk, LOG, start, (_, _) -> {}, SMALL);
+    private static OpenLog openWal(FakeDisk disk, Wal.SnapshotMark start) throws IOException {
+        var opened = Wal.open(disk, WAL_DIR, start, (_, _) -> {}, SMALL);
         return new OpenLog(opened.wal(), opened.replay());
     }
 
@@ -163,7 +162,7 @@ final class DiskTargets {
                 .and("db.tmp.0", new byte[3])
                 .and("db", new byte[9]);
         return FuzzTarget.of("snap", List.of(seed.pack()), Set.of(IOException.class), DiskTargets::readSnapshots)
-                .with(Bundle.within(ProtoMutation.ONCE), Bundle.within(DiskTargets::insideSnapshot))
+                .with(Bundle.within(ProtoMutation.ONCE), Bundle.within(DiskTargets::mutateSnapshot))
                 .repairedBy(Bundle.each(DiskTargets::repairSnapshot));
     }
 
@@ -183,7 +182,7 @@ final class DiskTargets {
         return disk.bytes(snapshots.file(snapshot.meta()));
     }
 
-    private static byte[] insideSnapshot(byte[] file, java.util.Random random) {
+    private static byte[] mutateSnapshot(byte[] file, java.util.Random random) {
         return repairSnapshot(ProtoMutation.ONCE.apply(file, random));
     }
 
@@ -253,7 +252,7 @@ final class DiskTargets {
             members.apply(Members.setVersion(8, new Version(3, 3, 0)));
             members.apply(Members.add(9, Member.of(2, List.of("http://h2:2380"), "")));
             members.apply(Members.remove(10, 2));
-            for (var request : StateTargets.legacyRequests()) {
+            for (var request : StateTargets.v2Requests()) {
                 stateMachineFixture.apply(EntryType.NORMAL, request.toByteArray());
             }
             return stateMachineFixture.machine().saveLegacy();

@@ -59,7 +59,7 @@ final class FakeMember implements InvocationHandler {
             return null;
         }
         if (arguments != null && arguments[arguments.length - 1] instanceof Callback<?>) {
-            answer(method.getName(), arguments);
+            respond(method.getName(), arguments);
             return null;
         }
         return value(method.getReturnType());
@@ -86,17 +86,17 @@ final class FakeMember implements InvocationHandler {
     }
 
     @SuppressWarnings("unchecked") // the called method's signature fixes the response type
-    private void answer(String method, Object[] arguments) throws IOException {
+    private void respond(String method, Object[] arguments) throws IOException {
         var callback = (Callback<Object>) arguments[arguments.length - 1];
         if (method.equals("caughtUp") || method.equals("linearize") || method.equals("renewAsPrimary")) {
             callback.done(7L);
             return;
         }
-        var on = stateMachineFixture;
+        var fixture = stateMachineFixture;
         var request = InternalRaftRequest.newBuilder().setID(9);
-        switch (on == null ? null : arguments[0]) {
-            case RangeRequest range -> range(java.util.Objects.requireNonNull(on), range, callback);
-            case TxnRequest txn when readsOnly(txn) -> read(java.util.Objects.requireNonNull(on), txn, callback);
+        switch (fixture == null ? null : arguments[0]) {
+            case RangeRequest range -> range(java.util.Objects.requireNonNull(fixture), range, callback);
+            case TxnRequest txn when isReadOnly(txn) -> read(java.util.Objects.requireNonNull(fixture), txn, callback);
             case TxnRequest txn -> propose(request.setTxn(txn), callback);
             case PutRequest put -> propose(request.setPut(put), callback);
             case DeleteRangeRequest delete -> propose(request.setDeleteRange(delete), callback);
@@ -108,26 +108,27 @@ final class FakeMember implements InvocationHandler {
         }
     }
 
-    private static boolean readsOnly(TxnRequest txn) {
+    private static boolean isReadOnly(TxnRequest txn) {
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
                 .allMatch(RequestOp::hasRequestRange);
     }
 
-    private static void range(StateMachineFixture on, RangeRequest request, Callback<Object> callback)
+    private static void range(StateMachineFixture fixture, RangeRequest request, Callback<Object> callback)
             throws IOException {
-        try (var reservation = on.machine().room().share(1)) {
-            switch (on.machine().read(request, reservation)) {
+        try (var reservation = fixture.machine().room().share(1)) {
+            switch (fixture.machine().read(request, reservation)) {
                 case Outcome.Done<RangeExecutor.Ranged>(var found) ->
                     callback.done(new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count()));
-                case Outcome.Refused<RangeExecutor.Ranged>(var why) -> callback.refused(why);
+                case Outcome.Refused<RangeExecutor.Ranged>(var reason) -> callback.refused(reason);
             }
         }
     }
 
-    private static void read(StateMachineFixture on, TxnRequest request, Callback<Object> callback) throws IOException {
-        switch (on.machine().read(request)) {
+    private static void read(StateMachineFixture fixture, TxnRequest request, Callback<Object> callback)
+            throws IOException {
+        switch (fixture.machine().read(request)) {
             case Outcome.Done<dev.cetera.api.etcdserverpb.TxnResponse>(var found) -> callback.done(found);
-            case Outcome.Refused<dev.cetera.api.etcdserverpb.TxnResponse>(var why) -> callback.refused(why);
+            case Outcome.Refused<dev.cetera.api.etcdserverpb.TxnResponse>(var reason) -> callback.refused(reason);
         }
     }
 
@@ -150,7 +151,7 @@ final class FakeMember implements InvocationHandler {
         };
         switch (outcome) {
             case Outcome.Done<?>(var response) -> callback.done(response);
-            case Outcome.Refused<?>(var why) -> callback.refused(why);
+            case Outcome.Refused<?>(var reason) -> callback.refused(reason);
         }
     }
 

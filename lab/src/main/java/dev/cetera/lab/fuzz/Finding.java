@@ -8,24 +8,24 @@ import java.io.StringWriter;
 /// @param kind the type and location of the failure, equal for all inputs that trigger the same bug
 /// @param text the details, such as a stack trace
 record Finding(String kind, String text) {
-    private static final String OWN = "dev.cetera.lab.";
+    private static final String LAB_PACKAGE = "dev.cetera.lab.";
 
     static Finding thrown(Throwable thrown) {
         var text = new StringWriter();
         thrown.printStackTrace(new PrintWriter(text));
-        return new Finding(thrown.getClass().getSimpleName() + " at " + place(thrown), text.toString());
+        return new Finding(thrown.getClass().getSimpleName() + " at " + location(thrown), text.toString());
     }
 
     /// Returns the innermost product method on the stack trace, or the innermost lab method if there is none.
-    private static String place(Throwable thrown) {
+    private static String location(Throwable thrown) {
         for (var frame : thrown.getStackTrace()) {
             if (frame.getClassName().startsWith("dev.cetera.")
-                    && !frame.getClassName().startsWith(OWN)) {
+                    && !frame.getClassName().startsWith(LAB_PACKAGE)) {
                 return frame.getClassName() + "." + frame.getMethodName();
             }
         }
         for (var frame : thrown.getStackTrace()) {
-            if (frame.getClassName().startsWith(OWN)) {
+            if (frame.getClassName().startsWith(LAB_PACKAGE)) {
                 return frame.getClassName() + "." + frame.getMethodName();
             }
         }
@@ -33,9 +33,9 @@ record Finding(String kind, String text) {
     }
 
     /// Returns a finding for a hang, with the stack trace of the stuck thread.
-    static Finding hang(Thread reading) {
+    static Finding hang(Thread thread) {
         var text = new StringBuilder("does not end:\n");
-        for (var frame : reading.getStackTrace()) {
+        for (var frame : thread.getStackTrace()) {
             text.append("    at ").append(frame).append('\n');
         }
         return new Finding("hang", text.toString());

@@ -15,7 +15,7 @@ import java.util.Set;
 /// Fuzz targets for the command line, the environment and the configuration file, whose values are parsed by Go's
 /// rules.
 final class FlagTargets {
-    private static final List<String> WORDS = List.of(
+    private static final List<String> DICTIONARY = List.of(
             "1h30m",
             "-1ms",
             "1.5s",
@@ -88,7 +88,7 @@ final class FlagTargets {
                     }
                     return shape(CommandLine.read(arguments, environment));
                 })
-                .with(FlagTargets::word, FlagTargets::word, FlagTargets::line);
+                .with(FlagTargets::replaceWord, FlagTargets::replaceWord, FlagTargets::mutateLine);
     }
 
     /// Returns a target for a configuration file in YAML or JSON.
@@ -122,7 +122,7 @@ final class FlagTargets {
                         Files.delete(file);
                     }
                 })
-                .with(FlagTargets::word, FlagTargets::line);
+                .with(FlagTargets::replaceWord, FlagTargets::mutateLine);
     }
 
     private static String shape(Outcome outcome) {
@@ -130,27 +130,27 @@ final class FlagTargets {
             case Outcome.Run run -> "run, notes " + Math.min(3, run.notes().size());
             case Outcome.Proxy proxy -> "proxy " + proxy.command();
             case Outcome.Print _ -> "print";
-            case Outcome.Unreadable(var message, var _) -> "unreadable " + words(message);
-            case Outcome.Contradiction(var message, var _, var _) -> "contradiction " + words(message);
-            case Outcome.Fatal(var _, var message, int _, var _) -> "fatal " + words(message);
+            case Outcome.Unreadable(var message, var _) -> "unreadable " + messagePrefix(message);
+            case Outcome.Contradiction(var message, var _, var _) -> "contradiction " + messagePrefix(message);
+            case Outcome.Fatal(var _, var message, int _, var _) -> "fatal " + messagePrefix(message);
         };
     }
 
-    private static String words(String message) {
+    private static String messagePrefix(String message) {
         return message.replaceAll("\".*|[^a-z ].*", "");
     }
 
     /// Replaces a value, or a part of one, with a dictionary word.
-    private static byte[] word(byte[] input, Random random) {
+    private static byte[] replaceWord(byte[] input, Random random) {
         var lines = new ArrayList<>(List.of(new String(input, UTF_8).split("\n", -1)));
         int at = random.nextInt(lines.size());
         var parts = lines.get(at).split("(?<=[=,:.])", -1);
-        parts[random.nextInt(parts.length)] = WORDS.get(random.nextInt(WORDS.size()));
+        parts[random.nextInt(parts.length)] = DICTIONARY.get(random.nextInt(DICTIONARY.size()));
         lines.set(at, String.join("", parts));
         return String.join("\n", lines).getBytes(UTF_8);
     }
 
-    private static byte[] line(byte[] input, Random random) {
+    private static byte[] mutateLine(byte[] input, Random random) {
         var lines = new ArrayList<>(List.of(new String(input, UTF_8).split("\n", -1)));
         int at = random.nextInt(lines.size());
         switch (random.nextInt(3)) {

@@ -61,10 +61,10 @@ public final class FuzzCommand implements Callable<Integer> {
             return 0;
         }
         if (target != null && !Targets.names().contains(target)) {
-            throw wrong("--target=" + target + " is none of " + Targets.names());
+            throw usageError("--target=" + target + " is none of " + Targets.names());
         }
         if (!(minutes > 0)) {
-            throw wrong("--minutes=" + minutes + " is not positive");
+            throw usageError("--minutes=" + minutes + " is not positive");
         }
         if (replay != null) {
             return replay(replay);
@@ -82,30 +82,30 @@ public final class FuzzCommand implements Callable<Integer> {
             if (corpus != null && Files.isDirectory(corpus.resolve(name))) {
                 arguments.add(corpus.resolve(name).toString());
             }
-            bugs += hunt(arguments);
+            bugs += fuzz(arguments);
         }
         System.out.println(bugs == 0 ? "no bugs found" : bugs + " bugs found, see " + evidence);
         return bugs == 0 ? 0 : 1;
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(java.util.Objects.requireNonNull(spec).commandLine(), message);
     }
 
     /// Fuzzes one target in a new class loader, so that targets share no static state. Returns the number of bugs
     /// found.
     @SuppressWarnings("unchecked") // the class has another loader, but implements a JDK interface
-    private static int hunt(List<String> arguments) throws ReflectiveOperationException {
+    private static int fuzz(List<String> arguments) throws ReflectiveOperationException {
         var loader = new InstrumentedClasses(FuzzCommand.class.getClassLoader());
-        var hunter = loader.loadClass(FuzzSession.class.getName()).getDeclaredConstructor();
-        hunter.setAccessible(true);
-        return ((ToIntFunction<List<String>>) hunter.newInstance()).applyAsInt(arguments);
+        var constructor = loader.loadClass(FuzzSession.class.getName()).getDeclaredConstructor();
+        constructor.setAccessible(true);
+        return ((ToIntFunction<List<String>>) constructor.newInstance()).applyAsInt(arguments);
     }
 
     private int replay(Path input) throws IOException, InterruptedException {
         var name = target;
         if (name == null) {
-            throw wrong("--replay needs --target");
+            throw usageError("--replay needs --target");
         }
         var verdict =
                 judge(() -> Targets.named(name), Files.readAllBytes(input), Duration.ofMillis(FuzzSession.HANG_MILLIS));
@@ -114,19 +114,19 @@ public final class FuzzCommand implements Callable<Integer> {
     }
 
     /// Runs a new target on its seeds and then on `input`. Uses a separate thread, because either step may hang.
-    static Verdict judge(Targets.Factory target, byte[] input, Duration patience) throws InterruptedException {
-        var judging = new FutureTask<Verdict>(() -> {
+    static Verdict judge(Targets.Factory target, byte[] input, Duration timeout) throws InterruptedException {
+        var task = new FutureTask<Verdict>(() -> {
             var reader = target.make();
             var oracle = new Oracle();
             oracle.warmUp(reader);
             return oracle.judge(reader, input);
         });
-        var thread = Thread.ofPlatform().daemon().start(judging);
-        if (!thread.join(patience)) {
+        var thread = Thread.ofPlatform().daemon().start(task);
+        if (!thread.join(timeout)) {
             return new Verdict.Broken(Finding.hang(thread));
         }
-        return judging.state() == Future.State.SUCCESS
-                ? judging.resultNow()
-                : new Verdict.Broken(Finding.thrown(judging.exceptionNow()));
+        return task.state() == Future.State.SUCCESS
+                ? task.resultNow()
+                : new Verdict.Broken(Finding.thrown(task.exceptionNow()));
     }
 }

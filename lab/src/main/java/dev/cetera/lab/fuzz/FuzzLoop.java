@@ -26,7 +26,7 @@ final class FuzzLoop {
     private final Oracle oracle = new Oracle();
     private final Runnable beforeEach;
     private final BooleanSupplier reachedMore;
-    private final Consumer<byte[]> told;
+    private final Consumer<byte[]> onInput;
     private final List<byte[]> pool = new ArrayList<>();
     private final Set<String> shapes = new HashSet<>();
     private final Map<String, byte[]> found = new HashMap<>();
@@ -42,8 +42,12 @@ final class FuzzLoop {
     /// @param reachedMore returns whether the last input increased coverage
     /// @param onInput receives each input before it runs, including corpus inputs and minimization candidates
     FuzzLoop(
-            FuzzTarget target, Random random, Runnable beforeEach, BooleanSupplier reachedMore, Consumer<byte[]> told) {
-        this.told = told;
+            FuzzTarget target,
+            Random random,
+            Runnable beforeEach,
+            BooleanSupplier reachedMore,
+            Consumer<byte[]> onInput) {
+        this.onInput = onInput;
         this.target = target;
         this.random = random;
         this.mutator = new Mutator(target, random);
@@ -71,7 +75,7 @@ final class FuzzLoop {
     Found take(byte[] input) {
         inputs++;
         beforeEach.run();
-        told.accept(input);
+        onInput.accept(input);
         var verdict = oracle.judge(target, input);
         boolean more = reachedMore.getAsBoolean();
         switch (verdict) {
@@ -104,7 +108,7 @@ final class FuzzLoop {
     byte[] minimized(Found bug) {
         return new Minimizer(
                         smaller -> {
-                            told.accept(smaller);
+                            onInput.accept(smaller);
                             return oracle.judge(target, smaller) instanceof Verdict.Broken(var finding)
                                     && finding.kind().equals(bug.finding.kind());
                         },

@@ -19,7 +19,7 @@ final class FuzzSession implements ToIntFunction<List<String>> {
     private volatile byte[] current = {};
     /// When `current` started running. Before the first input, when the session started, since the target first
     /// runs its seeds.
-    private volatile long since = now();
+    private volatile long inputStartMillis = now();
 
     private volatile boolean done;
     private volatile String progress = "";
@@ -37,23 +37,23 @@ final class FuzzSession implements ToIntFunction<List<String>> {
         var evidence = Path.of(arguments.get(3)).resolve(name);
         var thread = Thread.ofPlatform().daemon().name("fuzz-" + name).start(() -> {
             try {
-                hunt(
+                fuzz(
                         name,
                         millis,
                         Long.parseLong(arguments.get(2)),
                         evidence,
                         arguments.size() > 4 ? Path.of(arguments.get(4)) : null);
             } catch (Throwable thrown) { // usually a target that rejects a valid seed
-                keep(name, new FuzzLoop.Found(Finding.thrown(thrown), current), current, evidence);
+                saveFinding(name, new FuzzLoop.Found(Finding.thrown(thrown), current), current, evidence);
             } finally {
                 done = true;
             }
         });
-        watch(name, thread, evidence);
+        monitor(name, thread, evidence);
         return bugs.get();
     }
 
-    private void watch(String name, Thread thread, Path evidence) {
+    private void monitor(String name, Thread thread, Path evidence) {
         long next = now() + PROGRESS_MILLIS;
         while (!done) {
             try {
@@ -66,8 +66,8 @@ final class FuzzSession implements ToIntFunction<List<String>> {
                 next += PROGRESS_MILLIS;
                 System.out.println(name + ": " + progress);
             }
-            if (now() - since > HANG_MILLIS) {
-                keep(name, new FuzzLoop.Found(Finding.hang(thread), current), current, evidence);
+            if (now() - inputStartMillis > HANG_MILLIS) {
+                saveFinding(name, new FuzzLoop.Found(Finding.hang(thread), current), current, evidence);
                 // The thread cannot be stopped, so abandon this target and its classes.
                 return;
             }
@@ -75,7 +75,7 @@ final class FuzzSession implements ToIntFunction<List<String>> {
         System.out.println(name + ": " + progress);
     }
 
-    private void hunt(String name, long millis, long seed, Path evidence, @Nullable Path corpus) throws IOException {
+    private void fuzz(String name, long millis, long seed, Path evidence, @Nullable Path corpus) throws IOException {
         long end = now() + millis;
         Coverage.forget();
         var fuzzLoop =
@@ -101,17 +101,17 @@ final class FuzzSession implements ToIntFunction<List<String>> {
 
     private void begin(byte[] input) {
         current = input;
-        since = now();
+        inputStartMillis = now();
     }
 
     private void report(String name, FuzzLoop fuzzLoop, FuzzLoop.@Nullable Found found, Path evidence) {
         if (found != null) {
-            keep(name, found, fuzzLoop.minimized(found), evidence);
+            saveFinding(name, found, fuzzLoop.minimized(found), evidence);
         }
     }
 
     /// Reports a bug, then tries to save its input.
-    private void keep(String name, FuzzLoop.Found found, byte[] small, Path evidence) {
+    private void saveFinding(String name, FuzzLoop.Found found, byte[] small, Path evidence) {
         bugs.incrementAndGet();
         var kind = found.finding().kind();
         System.out.println("BUG " + name + ": " + kind + " (" + small.length + " bytes)");

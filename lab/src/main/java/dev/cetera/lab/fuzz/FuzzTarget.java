@@ -40,7 +40,7 @@ public record FuzzTarget(
     /// @param millis the CPU time allowed
     public record Budget(long bytes, long perByte, long millis) {
         /// The default budget. It allows for the fake disk and the oracle; a parser alone needs far less.
-        static final Budget USUAL = new Budget(4L << 20, 200, 2_000);
+        static final Budget DEFAULT = new Budget(4L << 20, 200, 2_000);
 
         long forInput(int length) {
             return bytes + perByte * length;
@@ -56,19 +56,19 @@ public record FuzzTarget(
     /// Returns a target with generic mutations only, no checksum repair and the default budget.
     static FuzzTarget of(
             String name, List<byte[]> seeds, Set<Class<? extends Exception>> refusals, FuzzTarget.Reader reader) {
-        return new FuzzTarget(name, seeds, reader, refusals, List.of(), UnaryOperator.identity(), Budget.USUAL);
+        return new FuzzTarget(name, seeds, reader, refusals, List.of(), UnaryOperator.identity(), Budget.DEFAULT);
     }
 
     FuzzTarget with(Mutation... more) {
         return new FuzzTarget(name, seeds, reader, refusals, List.of(more), repair, budget);
     }
 
-    FuzzTarget repairedBy(UnaryOperator<byte[]> how) {
-        return new FuzzTarget(name, seeds, reader, refusals, mutations, how, budget);
+    FuzzTarget repairedBy(UnaryOperator<byte[]> newRepair) {
+        return new FuzzTarget(name, seeds, reader, refusals, mutations, newRepair, budget);
     }
 
-    FuzzTarget within(Budget most) {
-        return new FuzzTarget(name, seeds, reader, refusals, mutations, repair, most);
+    FuzzTarget within(Budget newBudget) {
+        return new FuzzTarget(name, seeds, reader, refusals, mutations, repair, newBudget);
     }
 
     boolean isRefusal(Throwable thrown) {

@@ -42,7 +42,7 @@ final class Havoc implements Mutation {
         -2
     };
 
-    private static final int LONGEST_STRETCH = 256;
+    private static final int MAX_RANGE_LENGTH = 256;
 
     private Havoc() {}
 
@@ -58,7 +58,7 @@ final class Havoc implements Mutation {
             return insert(input, 0, noise(random));
         }
         int at = random.nextInt(input.length);
-        int length = 1 + random.nextInt(Math.min(LONGEST_STRETCH, input.length - at));
+        int length = 1 + random.nextInt(Math.min(MAX_RANGE_LENGTH, input.length - at));
         return switch (random.nextInt(14)) {
             case 0, 1 -> set(input, at, input[at] ^ 1 << random.nextInt(8));
             case 2 -> set(input, at, random.nextInt());
@@ -68,9 +68,9 @@ final class Havoc implements Mutation {
             case 7 -> insert(Arrays.copyOf(input, at), at, Arrays.copyOfRange(input, at + length, input.length));
             case 8 -> insert(input, at, noise(random));
             case 9 -> insert(input, at, Arrays.copyOfRange(input, at, at + length));
-            case 10 -> over(input, random.nextInt(input.length), Arrays.copyOfRange(input, at, at + length));
+            case 10 -> overwrite(input, random.nextInt(input.length), Arrays.copyOfRange(input, at, at + length));
             case 11 -> insert(input, at, varint(extreme(random)));
-            case 12 -> over(input, at, filled(length, random.nextBoolean() ? 0 : 0xff));
+            case 12 -> overwrite(input, at, filled(length, random.nextBoolean() ? 0 : 0xff));
             default ->
                 insert(input, at, Long.toString(extreme(random)).getBytes(java.nio.charset.StandardCharsets.UTF_8));
         };
@@ -91,7 +91,7 @@ final class Havoc implements Mutation {
         byte[] part = order == ByteOrder.LITTLE_ENDIAN
                 ? Arrays.copyOf(whole, width)
                 : Arrays.copyOfRange(whole, 8 - width, 8);
-        return over(input, place, part);
+        return overwrite(input, place, part);
     }
 
     static byte[] insert(byte[] input, int at, byte[] more) {
@@ -101,7 +101,7 @@ final class Havoc implements Mutation {
         return longer;
     }
 
-    private static byte[] over(byte[] input, int at, byte[] with) {
+    private static byte[] overwrite(byte[] input, int at, byte[] with) {
         byte[] changed = input.clone();
         System.arraycopy(with, 0, changed, at, Math.min(with.length, input.length - at));
         return changed;

@@ -38,7 +38,7 @@ final class HttpTargets {
     /// another thread.
     private static final long MEMBER = 0x5ca1ab1e0ddba11L;
 
-    private static final List<String> WORDS = List.of(
+    private static final List<String> DICTIONARY = List.of(
             "Transfer-Encoding: chunked\r\n",
             "Content-Length: 9223372036854775808\r\n",
             "Content-Length: -1\r\n",
@@ -112,24 +112,24 @@ final class HttpTargets {
     }
 
     private static FuzzTarget target(
-            String name, List<String> seeds, Supplier<HttpRouter> pages, Supplier<List<ChannelHandler>> front) {
+            String name, List<String> seeds, Supplier<HttpRouter> routes, Supplier<List<ChannelHandler>> front) {
         return FuzzTarget.of(
                         name,
                         seeds.stream().map(seed -> seed.getBytes(ISO_8859_1)).toList(),
                         Set.of(),
-                        input -> serve(input, pages, front.get()))
-                .with(HttpTargets::word, HttpTargets::line, Havoc.ONCE)
+                        input -> serve(input, routes, front.get()))
+                .with(HttpTargets::insertWord, HttpTargets::mutateLine, Havoc.ONCE)
                 .within(new Budget(8L << 20, 2_000, 2_000));
     }
 
-    private static byte[] word(byte[] input, Random random) {
-        byte[] word = WORDS.get(random.nextInt(WORDS.size())).getBytes(ISO_8859_1);
+    private static byte[] insertWord(byte[] input, Random random) {
+        byte[] word = DICTIONARY.get(random.nextInt(DICTIONARY.size())).getBytes(ISO_8859_1);
         var text = new String(input, ISO_8859_1);
         int line = text.indexOf('\n', random.nextInt(text.length() + 1));
         return Havoc.insert(input, line < 0 ? input.length : line + 1, word);
     }
 
-    private static byte[] line(byte[] input, Random random) {
+    private static byte[] mutateLine(byte[] input, Random random) {
         var lines = new java.util.ArrayList<>(List.of(new String(input, ISO_8859_1).split("(?<=\n)", -1)));
         int at = random.nextInt(lines.size());
         switch (random.nextInt(3)) {
@@ -141,9 +141,9 @@ final class HttpTargets {
     }
 
     /// Feeds the input to the pipeline in random chunks. The input may close the connection, but no handler may throw.
-    private static String serve(byte[] input, Supplier<HttpRouter> pages, List<ChannelHandler> front)
+    private static String serve(byte[] input, Supplier<HttpRouter> routes, List<ChannelHandler> front)
             throws ReflectiveOperationException, IOException {
-        var channel = new EmbeddedChannel(handlers(pages, front).toArray(ChannelHandler[]::new));
+        var channel = new EmbeddedChannel(handlers(routes, front).toArray(ChannelHandler[]::new));
         var sizes = new Random(input.length);
         for (int at = 0; at < input.length && channel.isOpen(); ) {
             int size = Math.min(input.length - at, 1 + sizes.nextInt(200));
@@ -151,27 +151,27 @@ final class HttpTargets {
             at += size;
         }
         int status = 0;
-        int answers = 0;
+        int responses = 0;
         for (var out = channel.<Object>readOutbound(); out != null; out = channel.readOutbound()) {
             if (out instanceof ByteBuf bytes && bytes.readableBytes() > 12 && bytes.getByte(0) == 'H') {
                 status = Integer.parseInt(bytes.toString(9, 3, ISO_8859_1));
-                answers++;
+                responses++;
             }
             ReferenceCountUtil.release(out);
         }
         boolean open = channel.isOpen();
         channel.finishAndReleaseAll(); // rethrows any uncaught exception from a handler
-        return (open ? "open " : "closed ") + status + " " + Math.min(answers, 2);
+        return (open ? "open " : "closed ") + status + " " + Math.min(responses, 2);
     }
 
     /// Returns a port's handlers. Uses reflection because the pipeline is package-private.
     @SuppressWarnings("unchecked") // matches the method's declared return type
-    private static List<ChannelHandler> handlers(Supplier<HttpRouter> pages, List<ChannelHandler> front)
+    private static List<ChannelHandler> handlers(Supplier<HttpRouter> routes, List<ChannelHandler> front)
             throws ReflectiveOperationException {
         var handlers = Class.forName("dev.cetera.http.HttpPipeline")
                 .getDeclaredMethod("handlers", Supplier.class, List.class, long.class);
         handlers.setAccessible(true);
-        return (List<ChannelHandler>) java.util.Objects.requireNonNull(handlers.invoke(null, pages, front, 60_000L));
+        return (List<ChannelHandler>) java.util.Objects.requireNonNull(handlers.invoke(null, routes, front, 60_000L));
     }
 
     /// A receiver that accepts and discards messages.

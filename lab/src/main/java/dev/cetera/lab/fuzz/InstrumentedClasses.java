@@ -84,7 +84,7 @@ final class InstrumentedClasses extends ClassLoader {
     /// so it is the same in every run.
     private static final class CoverageTransform implements CodeTransform {
         private final String className;
-        private int places;
+        private int probeCount;
 
         CoverageTransform(String className) {
             this.className = className;
@@ -98,18 +98,18 @@ final class InstrumentedClasses extends ClassLoader {
         @Override
         public void accept(CodeBuilder builder, CodeElement element) {
             builder.with(element);
-            boolean arrival = element instanceof LabelTarget;
-            boolean passed = element instanceof BranchInstruction branch
+            boolean branchTarget = element instanceof LabelTarget;
+            boolean fallThrough = element instanceof BranchInstruction branch
                     && branch.opcode() != Opcode.GOTO
                     && branch.opcode() != Opcode.GOTO_W;
-            if (arrival || passed) {
+            if (branchTarget || fallThrough) {
                 hit(builder);
             }
         }
 
         private void hit(CodeBuilder builder) {
-            int place = ((31 * className.hashCode() + places++) * 0x9e3779b1) >>> 16;
-            builder.loadConstant(place).invokestatic(COVERAGE, "hit", HIT);
+            int probeId = ((31 * className.hashCode() + probeCount++) * 0x9e3779b1) >>> 16;
+            builder.loadConstant(probeId).invokestatic(COVERAGE, "hit", HIT);
         }
     }
 }

@@ -93,7 +93,7 @@ final class MessageTargets {
         }
         frame(out, MessageCodec.linkHeartbeat());
         return stream("message-stream", out.toByteArray(), () -> open("MessageFrameReader"))
-                .with(MessageTargets::inFrame, Havoc.ONCE);
+                .with(MessageTargets::mutateFrame, Havoc.ONCE);
     }
 
     static FuzzTarget appendStream() {
@@ -125,7 +125,7 @@ final class MessageTargets {
     }
 
     /// Mutates, removes or duplicates one frame, and keeps the length prefixes valid.
-    private static byte[] inFrame(byte[] input, Random random) {
+    private static byte[] mutateFrame(byte[] input, Random random) {
         var in = ByteBuffer.wrap(input);
         var frames = new ArrayList<byte[]>();
         while (in.remaining() >= 8
@@ -169,10 +169,10 @@ final class MessageTargets {
         constructor.setAccessible(true);
         var read = type.getDeclaredMethod("read", ByteBuf.class, Consumer.class);
         read.setAccessible(true);
-        var made = constructor.newInstance(Arrays.stream(ids).boxed().toArray());
+        var instance = constructor.newInstance(Arrays.stream(ids).boxed().toArray());
         return (in, each) -> {
             try {
-                read.invoke(made, in, each);
+                read.invoke(instance, in, each);
             } catch (InvocationTargetException thrown) {
                 switch (java.util.Objects.requireNonNull(thrown.getCause())) {
                     case Exception exception -> throw exception;
@@ -210,11 +210,11 @@ final class MessageTargets {
     }
 
     private static @org.jspecify.annotations.Nullable MalformedException read(
-            Frames reader, ByteBuf in, List<String> said) throws Exception {
+            Frames reader, ByteBuf in, List<String> messagesRead) throws Exception {
         try {
             reader.read(
                     in,
-                    decoded -> said.add(
+                    decoded -> messagesRead.add(
                             decoded instanceof Decoded.RaftMessage(Message message)
                                     ? Arrays.hashCode(MessageCodec.encode(message))
                                             + message.getClass().getSimpleName()

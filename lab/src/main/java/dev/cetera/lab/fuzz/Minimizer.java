@@ -6,38 +6,40 @@ import java.util.function.Predicate;
 /// Shrinks a failing input. Removes chunks of decreasing size, then zeroes bytes, as long as the failure reproduces.
 /// Not thread-safe.
 final class Minimizer {
-    private final Predicate<byte[]> shows;
+    private final Predicate<byte[]> reproduces;
     private final long deadlineNanos;
 
     /// Creates a minimizer.
     ///
     /// @param reproduces tests whether an input still triggers the original failure
     /// @param millis the time limit, after which the smallest input so far is returned
-    Minimizer(Predicate<byte[]> shows, long millis) {
-        this.shows = shows;
+    Minimizer(Predicate<byte[]> reproduces, long millis) {
+        this.reproduces = reproduces;
         this.deadlineNanos = System.nanoTime() + millis * 1_000_000;
     }
 
     byte[] minimize(byte[] input) {
         byte[] best = input;
         boolean smaller = true;
-        while (smaller && !isLate()) {
+        while (smaller && !pastDeadline()) {
             int before = best.length;
-            for (int piece = Integer.highestOneBit(Math.max(1, best.length)); piece > 0 && !isLate(); piece /= 2) {
-                best = withoutPieces(best, piece);
+            for (int chunkSize = Integer.highestOneBit(Math.max(1, best.length));
+                    chunkSize > 0 && !pastDeadline();
+                    chunkSize /= 2) {
+                best = removeChunks(best, chunkSize);
             }
             smaller = best.length < before;
         }
         return zeroed(best);
     }
 
-    private byte[] withoutPieces(byte[] input, int piece) {
+    private byte[] removeChunks(byte[] input, int chunkSize) {
         byte[] best = input;
-        for (int at = 0; at < best.length && !isLate(); ) {
-            int end = Math.min(best.length, at + piece);
+        for (int at = 0; at < best.length && !pastDeadline(); ) {
+            int end = Math.min(best.length, at + chunkSize);
             byte[] shorter = Arrays.copyOf(best, best.length - (end - at));
             System.arraycopy(best, end, shorter, at, best.length - end);
-            if (shows.test(shorter)) {
+            if (reproduces.test(shorter)) {
                 best = shorter;
             } else {
                 at = end;
@@ -48,11 +50,11 @@ final class Minimizer {
 
     private byte[] zeroed(byte[] input) {
         byte[] best = input;
-        for (int piece = Integer.highestOneBit(Math.max(1, best.length)); piece > 0; piece /= 8) {
-            for (int at = 0; at < best.length && !isLate(); at += piece) {
+        for (int chunkSize = Integer.highestOneBit(Math.max(1, best.length)); chunkSize > 0; chunkSize /= 8) {
+            for (int at = 0; at < best.length && !pastDeadline(); at += chunkSize) {
                 byte[] emptier = best.clone();
-                Arrays.fill(emptier, at, Math.min(best.length, at + piece), (byte) 0);
-                if (!Arrays.equals(emptier, best) && shows.test(emptier)) {
+                Arrays.fill(emptier, at, Math.min(best.length, at + chunkSize), (byte) 0);
+                if (!Arrays.equals(emptier, best) && reproduces.test(emptier)) {
                     best = emptier;
                 }
             }
@@ -60,7 +62,7 @@ final class Minimizer {
         return best;
     }
 
-    private boolean isLate() {
+    private boolean pastDeadline() {
         return System.nanoTime() - deadlineNanos > 0;
     }
 }

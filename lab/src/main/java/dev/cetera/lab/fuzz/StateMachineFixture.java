@@ -36,13 +36,13 @@ final class StateMachineFixture implements Closeable {
 
     private final FakeDisk disk;
     private final Backend backend;
-    private final V2Store legacy;
+    private final V2Store v2Store;
     private StateMachine machine;
     private long index;
 
-    private StateMachineFixture(FakeDisk disk, V2Store legacy) throws IOException {
+    private StateMachineFixture(FakeDisk disk, V2Store v2Store) throws IOException {
         this.disk = disk;
-        this.legacy = legacy;
+        this.v2Store = v2Store;
         this.backend = Backend.open(disk, DATABASE);
         this.machine = open();
         this.index = backend.consistentIndex();
@@ -51,10 +51,10 @@ final class StateMachineFixture implements Closeable {
     private StateMachine open() throws IOException {
         boolean done = false;
         try {
-            var members = new Members(legacy);
+            var members = new Members(v2Store);
             members.load();
             var opened =
-                    StateMachine.open(backend, legacy, members, MIN_TTL_SECONDS, QUOTA, RELEASE, CREDENTIALS, _ -> {});
+                    StateMachine.open(backend, v2Store, members, MIN_TTL_SECONDS, QUOTA, RELEASE, CREDENTIALS, _ -> {});
             done = true;
             return opened.machine();
         } finally {
@@ -119,32 +119,39 @@ final class StateMachineFixture implements Closeable {
         long revision = machine.store().view().revision();
         var hash = hash(machine);
         byte[] tree = machine.saveLegacy();
-        var legacyAgain = new V2Store();
-        legacyAgain.recover(tree);
-        if (!Arrays.equals(legacyAgain.save(), tree)) {
+        var restoredV2Store = new V2Store();
+        restoredV2Store.recover(tree);
+        if (!Arrays.equals(restoredV2Store.save(), tree)) {
             throw new AssertionError("the legacy tree does not come back");
         }
-        var membersAgain = new Members(legacyAgain);
-        membersAgain.load();
-        if (!lasting(membersAgain).equals(lasting(machine.members()))) {
-            throw new AssertionError(machine.members().now() + " comes back as " + membersAgain.now());
+        var restoredMembers = new Members(restoredV2Store);
+        restoredMembers.load();
+        if (!persistentMembership(restoredMembers).equals(persistentMembership(machine.members()))) {
+            throw new AssertionError(machine.members().now() + " comes back as " + restoredMembers.now());
         }
-        var again = StateMachine.open(
-                        backend, legacyAgain, membersAgain, MIN_TTL_SECONDS, QUOTA, RELEASE, CREDENTIALS, _ -> {})
+        var restored = StateMachine.open(
+                        backend,
+                        restoredV2Store,
+                        restoredMembers,
+                        MIN_TTL_SECONDS,
+                        QUOTA,
+                        RELEASE,
+                        CREDENTIALS,
+                        _ -> {})
                 .machine();
-        if (again.store().view().revision() != revision || !hash(again).equals(hash)) {
+        if (restored.store().view().revision() != revision || !hash(restored).equals(hash)) {
             throw new AssertionError("revision " + revision + " " + hash + " comes back as "
-                    + again.store().view().revision() + " " + hash(again));
+                    + restored.store().view().revision() + " " + hash(restored));
         }
-        if (!again.leases().list().equals(machine.leases().list())) {
+        if (!restored.leases().list().equals(machine.leases().list())) {
             throw new AssertionError("leases " + machine.leases().list() + " come back as "
-                    + again.leases().list());
+                    + restored.leases().list());
         }
     }
 
     /// Describes the persistent part of the membership. Names are excluded: as in etcd, a name in a conf change
     /// lasts only until the next restart.
-    private static String lasting(Members members) {
+    private static String persistentMembership(Members members) {
         var now = members.now();
         return now.members().stream()
                         .map(member -> member.id() + " " + member.peerUrls() + member.learner())
@@ -154,7 +161,7 @@ final class StateMachineFixture implements Closeable {
     private static String hash(StateMachine machine) throws IOException {
         return switch (machine.store().hashKv(0)) {
             case Outcome.Done<dev.cetera.mvcc.KvHash>(var hash) -> hash.toString();
-            case Outcome.Refused<dev.cetera.mvcc.KvHash>(var why) -> why.toString();
+            case Outcome.Refused<dev.cetera.mvcc.KvHash>(var reason) -> reason.toString();
         };
     }
 

@@ -47,10 +47,10 @@ import java.util.Set;
 /// Fuzz targets for bolt files, backends and raft entries.
 final class StateTargets {
     private static final Path FILE = Path.of("/db");
-    private static final int MOST_STEPS = 20_000;
+    private static final int MAX_STEPS = 20_000;
 
     /// The cursor step limit for a file that failed the consistency check, whose pages may form a cycle.
-    private static final int FEW_STEPS = 1_000;
+    private static final int MAX_STEPS_IF_CORRUPT = 1_000;
 
     private StateTargets() {}
 
@@ -94,13 +94,13 @@ final class StateTargets {
     private static String readBolt(byte[] input) throws IOException {
         var disk = new FakeDisk(1);
         disk.put(FILE, input);
-        boolean sound;
+        boolean consistent;
         try (var view = Bolt.view(disk, FILE)) {
-            sound = view.check().isEmpty();
+            consistent = view.check().isEmpty();
             try {
-                walk(view, sound ? MOST_STEPS : FEW_STEPS);
+                walk(view, consistent ? MAX_STEPS : MAX_STEPS_IF_CORRUPT);
             } catch (IOException refused) {
-                if (sound) {
+                if (consistent) {
                     throw new AssertionError("a file that the check finds sound can't be read", refused);
                 }
             }
@@ -109,7 +109,7 @@ final class StateTargets {
             List<byte[]> names;
             try (var tx = bolt.read()) {
                 names = tx.buckets();
-                walk(tx, MOST_STEPS);
+                walk(tx, MAX_STEPS);
             }
             try (var tx = bolt.write()) {
                 for (var name : names.subList(0, Math.min(4, names.size()))) {
@@ -120,12 +120,12 @@ final class StateTargets {
                 tx.commit();
             }
             try (var tx = bolt.read()) {
-                if (sound && !tx.check().isEmpty()) {
+                if (consistent && !tx.check().isEmpty()) {
                     throw new AssertionError("a commit to a sound file leaves " + tx.check());
                 }
-                walk(tx, MOST_STEPS);
+                walk(tx, MAX_STEPS);
             }
-            return (sound ? "sound " : "open ") + Math.min(3, names.size());
+            return (consistent ? "sound " : "open ") + Math.min(3, names.size());
         }
     }
 
@@ -166,7 +166,7 @@ final class StateTargets {
             var cursor = bucket.cursor();
             int steps = 0;
             for (boolean more = cursor.first(); more && steps < most; more = cursor.next()) {
-                look(cursor);
+                readEntry(cursor);
                 steps++;
                 if (steps % 64 == 0) {
                     bucket.get(cursor.key());
@@ -174,13 +174,13 @@ final class StateTargets {
                 }
             }
             for (boolean more = cursor.last(); more && steps > 0; more = cursor.prev()) {
-                look(cursor);
+                readEntry(cursor);
                 steps--;
             }
         }
     }
 
-    private static void look(Cursor cursor) throws IOException {
+    private static void readEntry(Cursor cursor) throws IOException {
         if (cursor.key().length + cursor.value().length < 0) {
             throw new AssertionError("impossible");
         }
@@ -191,13 +191,13 @@ final class StateTargets {
     /// Returns a target that loads a backend as at startup, applies requests, hashes it and defragments it.
     static FuzzTarget database() throws IOException {
         return FuzzTarget.of("database", List.of(database(60)), Set.of(IOException.class), StateTargets::readDatabase)
-                .with(BoltPages.MUTATION, BoltPages.MUTATION, StateTargets::rewritten)
+                .with(BoltPages.MUTATION, BoltPages.MUTATION, StateTargets::mutateRecords)
                 .repairedBy(BoltPages::repair)
                 .within(new Budget(64L << 20, 800, 5_000));
     }
 
     /// Copies the database into a new file and mutates random records, which yields valid pages with invalid contents.
-    private static byte[] rewritten(byte[] input, java.util.Random random) {
+    private static byte[] mutateRecords(byte[] input, java.util.Random random) {
         var from = new FakeDisk(1);
         from.put(FILE, input);
         var to = new FakeDisk(1);
@@ -294,7 +294,7 @@ final class StateTargets {
                     ReceivedState.check(disk, path, snapshot);
                     return install(disk, path, snapshot);
                 })
-                .with(BoltPages.MUTATION, StateTargets::rewritten, StateTargets::rewritten)
+                .with(BoltPages.MUTATION, StateTargets::mutateRecords, StateTargets::mutateRecords)
                 .repairedBy(BoltPages::repair)
                 .within(new Budget(64L << 20, 800, 5_000));
     }
@@ -326,7 +326,7 @@ final class StateTargets {
         for (var request : requests()) {
             bundle = bundle.and("n", request.toByteArray());
         }
-        for (var request : legacyRequests()) {
+        for (var request : v2Requests()) {
             bundle = bundle.and("n", request.toByteArray());
         }
         for (var change : changes()) {
@@ -338,12 +338,12 @@ final class StateTargets {
                 "context".getBytes(UTF_8));
         bundle = bundle.and("d", RaftCodec.encode(joint)).and("n", new byte[0]);
         return FuzzTarget.of("entries", List.of(bundle.pack()), Set.of(IOException.class), StateTargets::applyEntries)
-                .with(Bundle.within(ProtoMutation.ONCE), Bundle.within(StateTargets::inContext))
+                .with(Bundle.within(ProtoMutation.ONCE), Bundle.within(StateTargets::mutateContext))
                 .within(new Budget(64L << 20, 400, 4_000));
     }
 
     /// Mutates the JSON context of a conf change. Any other entry gets a protobuf mutation.
-    private static byte[] inContext(byte[] entry, java.util.Random random) {
+    private static byte[] mutateContext(byte[] entry, java.util.Random random) {
         int begin = 0;
         while (begin < entry.length && entry[begin] != '{') {
             begin++;
@@ -418,7 +418,7 @@ final class StateTargets {
                         .build());
     }
 
-    static List<Request> legacyRequests() {
+    static List<Request> v2Requests() {
         var put = Request.newBuilder()
                 .setID(5)
                 .setMethod("PUT")
@@ -491,8 +491,8 @@ final class StateTargets {
     private static String shape(ApplyResult applied) {
         var name = applied.getClass().getSimpleName();
         return applied instanceof ApplyResult.Request request
-                        && request.outcome() instanceof Outcome.Refused<?>(var why)
-                ? name + " " + why
+                        && request.outcome() instanceof Outcome.Refused<?>(var reason)
+                ? name + " " + reason
                 : name;
     }
 }

@@ -113,7 +113,7 @@ final class WalFrames {
             } else if (restart) {
                 crc = crc == 0 ? frame.crc : crc;
             } else {
-                crc = extended(crc, frame.data);
+                crc = extendCrc(crc, frame.data);
             }
             var record = new ProtoWriter(16 + frame.data.length)
                     .varint(1, frame.type)
@@ -133,7 +133,7 @@ final class WalFrames {
     }
 
     /// Continues a CRC-32C from `crc`. The bitwise algorithm is slow, but independent of the product's implementation.
-    private static int extended(int crc, byte[] data) {
+    private static int extendCrc(int crc, byte[] data) {
         if (crc == 0) {
             var fresh = new CRC32C();
             fresh.update(data);

@@ -223,29 +223,33 @@ public final class BackupLag implements Callable<Integer> {
         }
     }
 
-    private void time(PrintWriter out, Path root, String... words) throws IOException, InterruptedException {
+    private void time(PrintWriter out, Path root, String... arguments) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        int code = ceteractl(root, words).waitFor();
-        var output = Files.readString(root.resolve(words[0] + ".log"));
+        int code = ceteractl(root, arguments).waitFor();
+        var output = Files.readString(root.resolve(arguments[0] + ".log"));
         if (code != 0) {
-            throw new IOException(words[0] + " failed in " + root + ": " + output);
+            throw new IOException(arguments[0] + " failed in " + root + ": " + output);
         }
         var result = output.lines()
                 .filter(line -> line.matches("(chain|Restored) .*"))
                 .toList();
         out.printf(
-                Locale.ROOT, "%s: %.1f s; %s%n", words[0], (System.nanoTime() - start) / 1e9, String.join(" ", result));
+                Locale.ROOT,
+                "%s: %.1f s; %s%n",
+                arguments[0],
+                (System.nanoTime() - start) / 1e9,
+                String.join(" ", result));
         out.flush();
     }
 
-    private Process ceteractl(Path root, String... words) throws IOException {
+    private Process ceteractl(Path root, String... arguments) throws IOException {
         var command = new ArrayList<>(
                 List.of(Program.repository().resolve("bin/ceteractl").toString(), "backup"));
-        command.addAll(List.of(words));
+        command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command)
                 .directory(root.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(root.resolve(words[0] + ".log").toFile());
+                .redirectOutput(root.resolve(arguments[0] + ".log").toFile());
         builder.environment().putAll(Program.underLoad().environment());
         builder.environment().put("CETERA_JAVA_OPTS", "-Xmx" + heap);
         return builder.start();

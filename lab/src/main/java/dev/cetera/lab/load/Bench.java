@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
 public final class Bench implements Callable<Integer> {
     /// The divisor of the warm-up time for every workload after a server's first, when the server is already partly
     /// warm.
-    private static final int LATER = 3;
+    private static final int WARM_UP_DIVISOR = 3;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -178,14 +178,14 @@ public final class Bench implements Callable<Integer> {
                     ? Row.all(base)
                     : workloads.stream().map(title -> Row.of(title, base)).toList();
             endpoints.forEach(Connections::parse);
-            checkTogether();
+            validateOptions();
             programs = serverOptions.programs();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(Objects.requireNonNull(spec).commandLine(), e.getMessage(), e);
         }
         String caption = caption(settings);
-        progress.say(caption);
-        progress.say(Report.head().stripTrailing());
+        progress.println(caption);
+        progress.println(Report.head().stripTrailing());
         var trial = new Trial(settings, progress);
         Results results = new Results();
         if (endpoints.isEmpty()) {
@@ -210,8 +210,8 @@ public final class Bench implements Callable<Integer> {
         return results.inOrder().stream().allMatch(result -> result.errorCount() == 0) ? 0 : 1;
     }
 
-    private void checkTogether() {
-        if (!endpoints.isEmpty() && serverOptions.several()) {
+    private void validateOptions() {
+        if (!endpoints.isEmpty() && serverOptions.hasSecondServer()) {
             throw new IllegalArgumentException("--against starts both servers itself; it does not go with --endpoints");
         }
         if (!endpoints.isEmpty() && tls) {
@@ -298,10 +298,10 @@ public final class Bench implements Callable<Integer> {
         Duration warmUp = chosen.getFirst().settings().warmUp();
         for (Row row : chosen) {
             Result result = trial.run(target, row, warmUp);
-            warmUp = row.settings().warmUp().dividedBy(LATER);
+            warmUp = row.settings().warmUp().dividedBy(WARM_UP_DIVISOR);
             results.add(result);
             // Print and save each result immediately, so that an interrupted run keeps its results so far.
-            progress.say(Report.row(result).stripTrailing());
+            progress.println(Report.row(result).stripTrailing());
             if (csv != null) {
                 Report.writeCsv(csv, results.inOrder());
             }

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// Thread-safe: each watcher is confined to its stream's serialized callbacks.
 final class CatchUpLoad implements Load {
-    private static final Duration WRITE = Duration.ofMinutes(5);
+    private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
     private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
 
     private final Connections connections;
@@ -58,16 +58,16 @@ final class CatchUpLoad implements Load {
                 .range(present)
                 .getHeader()
                 .getRevision();
-        try (var later = Meter.timer()) {
-            var writing = new Meter(settings.history(), later);
+        try (var scheduler = Meter.timer()) {
+            var writing = new Meter(settings.history(), scheduler);
             try (Load puts = Workload.PUT.open(settings, connections, writing)) {
                 puts.start();
-                Await.await(settings.history() + " puts are made", WRITE, puts::idle);
+                Await.await(settings.history() + " puts are made", WRITE_TIMEOUT, puts::idle);
             }
             if (!writing.errors().isEmpty()) {
                 throw new IllegalStateException("the history could not be written: " + writing.errors());
             }
-            later.shutdownNow();
+            scheduler.shutdownNow();
         }
         return before + 1;
     }
@@ -95,7 +95,7 @@ final class CatchUpLoad implements Load {
         private final ClientCall<byte[], byte[]> stream;
         private final long startNanos = System.nanoTime();
         private int seen;
-        private boolean over;
+        private boolean finished;
 
         Watcher(int number) {
             this.number = number;
@@ -114,18 +114,18 @@ final class CatchUpLoad implements Load {
 
         @Override
         public void onMessage(byte[] response) {
-            if (over) {
+            if (finished) {
                 return;
             }
             stream.request(1);
             int events = events(response);
             long latency = System.nanoTime() - startNanos;
             for (int i = 0; i < events; i++) {
-                meter.answered(latency);
+                meter.recordLatency(latency);
             }
             seen += events;
             if (seen >= history || meter.stopped()) {
-                over = true;
+                finished = true;
                 stream.cancel("the present is reached", null);
                 new Watcher(number).begin();
             }
@@ -133,7 +133,7 @@ final class CatchUpLoad implements Load {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            if (!over) {
+            if (!finished) {
                 meter.failed(status);
                 meter.afterError(() -> new Watcher(number).begin());
             }

@@ -24,36 +24,38 @@ final class ConnectionFloods {
 
     /// Runs `clients` clients, each of which sends its next put as soon as it gets a response.
     void put(int clients) throws InterruptedException {
-        Settings crowd = writing.withClients(clients);
-        ask(crowd.connections(), (connections, meter) -> Workload.PUT.open(crowd, connections, meter));
+        Settings floodSettings = writing.withClients(clients);
+        runLoad(
+                floodSettings.connections(),
+                (connections, meter) -> Workload.PUT.open(floodSettings, connections, meter));
     }
 
     /// Runs `watchers` watchers on one stream, with one key each, while those keys are written.
     void watch(int watchers) throws InterruptedException {
-        ask(1, (connection, meter) -> new WatchLoad(writing, connection, meter, watchers, 1, writing.clients()));
+        runLoad(1, (connection, meter) -> new WatchLoad(writing, connection, meter, watchers, 1, writing.clients()));
     }
 
     /// Holds idle connections open.
-    void keepSilent(int clients) throws IOException, InterruptedException {
+    void holdIdleConnections(int clients) throws IOException, InterruptedException {
         try (var _ = new Sockets(endpoints.getFirst(), clients, progress)) {
             Stopwatch.pass(seconds);
         }
     }
 
     /// Runs [SlowLoris] clients.
-    void askSlowly(int clients) throws IOException, InterruptedException {
+    void sendSlowly(int clients) throws IOException, InterruptedException {
         try (var sockets = new Sockets(endpoints.getFirst(), clients, progress)) {
-            int cutOff = SlowLoris.talk(sockets, seconds);
-            progress.say("  the server has cut off " + cutOff + " of " + sockets.count());
+            int cutOff = SlowLoris.run(sockets, seconds);
+            progress.println("  the server has cut off " + cutOff + " of " + sockets.count());
         }
     }
 
     /// Runs a load. Afterwards every request must get a response, if only an error, and every event must arrive.
-    private void ask(int count, BiFunction<Connections, Meter, Load> clients) throws InterruptedException {
+    private void runLoad(int count, BiFunction<Connections, Meter, Load> clients) throws InterruptedException {
         // Do not share the probes' timer: the retries of thousands of rejected clients would delay the probes.
-        try (var later = Meter.timer();
+        try (var scheduler = Meter.timer();
                 var connections = new Connections(endpoints, count)) {
-            var meter = new Meter(Long.MAX_VALUE, later);
+            var meter = new Meter(Long.MAX_VALUE, scheduler);
             try (Load load = clients.apply(connections, meter)) {
                 load.start();
                 Stopwatch.pass(seconds);
@@ -61,7 +63,7 @@ final class ConnectionFloods {
                 Await.await("the crowd has its answers and events", Load.DRAIN, load::idle);
             }
             if (!meter.errors().isEmpty()) {
-                progress.say("  the crowd was refused: " + meter.errors());
+                progress.println("  the crowd was refused: " + meter.errors());
             }
         }
     }

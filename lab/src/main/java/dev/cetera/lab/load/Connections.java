@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 final class Connections implements AutoCloseable {
-    private static final Duration CONNECT = Duration.ofSeconds(15);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
 
     /// Large, because a range of many keys arrives as one message.
-    private static final int MAX_ANSWER_BYTES = 512 << 20;
+    private static final int MAX_RESPONSE_BYTES = 512 << 20;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private final @Nullable EventLoopGroup own;
+    private final @Nullable EventLoopGroup eventLoops;
 
     /// Connects in plaintext, on the process's shared event loops.
     Connections(List<String> endpoints, int count) {
@@ -38,25 +38,26 @@ final class Connections implements AutoCloseable {
     }
 
     /// Connects on a dedicated event loop, so that responses do not queue behind other connections' traffic.
-    static Connections apart(List<String> endpoints, int count) {
+    static Connections withOwnEventLoop(List<String> endpoints, int count) {
         var thread = new DefaultThreadFactory("apart", true);
         return new Connections(
                 endpoints, count, new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory()), null);
     }
 
-    private Connections(List<String> endpoints, int count, @Nullable EventLoopGroup own, @Nullable ClusterTls tls) {
-        this.own = own;
+    private Connections(
+            List<String> endpoints, int count, @Nullable EventLoopGroup eventLoops, @Nullable ClusterTls tls) {
+        this.eventLoops = eventLoops;
         for (int i = 0; i < count; i++) {
             String url = endpoints.get(i % endpoints.size());
             URI endpoint = tls == null ? parse(url) : URI.create(url);
             var builder = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort());
-            if (own != null) {
-                builder.eventLoopGroup(own).channelType(NioSocketChannel.class);
+            if (eventLoops != null) {
+                builder.eventLoopGroup(eventLoops).channelType(NioSocketChannel.class);
             }
             channels.add((tls == null ? builder.usePlaintext() : builder.sslContext(tls.forGrpc()))
                     .directExecutor()
                     .disableRetry()
-                    .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                    .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                     .build());
         }
         try {
@@ -87,14 +88,15 @@ final class Connections implements AutoCloseable {
 
     /// Waits until all channels are connected, so that connection setup is not measured.
     private void awaitReady() {
-        long end = System.nanoTime() + CONNECT.toNanos();
+        long end = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
         for (ManagedChannel channel : channels) {
             channel.getState(true);
         }
         for (ManagedChannel channel : channels) {
             while (channel.getState(true) != ConnectivityState.READY) {
                 if (System.nanoTime() - end > 0) {
-                    throw new IllegalStateException("no connection to " + channel.authority() + " within " + CONNECT);
+                    throw new IllegalStateException(
+                            "no connection to " + channel.authority() + " within " + CONNECT_TIMEOUT);
                 }
                 java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
             }
@@ -104,8 +106,8 @@ final class Connections implements AutoCloseable {
     @Override
     public void close() {
         channels.forEach(ManagedChannel::shutdownNow);
-        if (own != null) {
-            var _ = own.shutdownGracefully();
+        if (eventLoops != null) {
+            var _ = eventLoops.shutdownGracefully();
         }
     }
 }

@@ -109,31 +109,31 @@ public final class Footprint implements Callable<Integer> {
             empty();
             full();
             overwritten();
-            watched();
-            connectedTo();
+            withWatchers();
+            withIdleConnections();
             killed();
         }
 
         private void empty() throws IOException, InterruptedException {
-            note("start with nothing, s", secondsToServing());
+            addFigure("start with nothing, s", secondsToServing());
             Stopwatch.pass(settle);
-            noteMemory("memory with nothing, MB");
+            addMemoryFigure("memory with nothing, MB");
         }
 
         private void full() throws IOException, InterruptedException {
-            say("writes " + datasetOptions.keys() + " keys");
+            println("writes " + datasetOptions.keys() + " keys");
             new Trial(writing, progress).fill(target());
             Stopwatch.pass(settle);
-            noteMemory("memory with the keys, MB");
-            note("file with the keys, MB", databaseBytes() / 1e6);
-            note("  end, s", Stopwatch.seconds(member::terminate));
-            note("  start with the keys, s", secondsToServing());
+            addMemoryFigure("memory with the keys, MB");
+            addFigure("file with the keys, MB", databaseBytes() / 1e6);
+            addFigure("  end, s", Stopwatch.seconds(member::terminate));
+            addFigure("  start with the keys, s", secondsToServing());
             Stopwatch.pass(settle);
-            noteMemory("  memory after that start, MB");
+            addMemoryFigure("  memory after that start, MB");
         }
 
         private void overwritten() throws IOException, InterruptedException {
-            say("overwrites them");
+            println("overwrites them");
             long written = writtenBytes();
             long before = ProcessFigures.of(member.pid()).cpuNanos();
             try (var connections = new Connections(target().endpoints(), 100)) {
@@ -142,44 +142,45 @@ public final class Footprint implements Callable<Integer> {
                     Pauses.compact(connections.channel(0));
                 }
             }
-            note("written to disk per put, bytes", (writtenBytes() - written) / (double) overwrites);
-            note("processor per put, us", (ProcessFigures.of(member.pid()).cpuNanos() - before) / 1e3 / overwrites);
+            addFigure("written to disk per put, bytes", (writtenBytes() - written) / (double) overwrites);
+            addFigure(
+                    "processor per put, us", (ProcessFigures.of(member.pid()).cpuNanos() - before) / 1e3 / overwrites);
             Stopwatch.pass(settle);
-            noteMemory("memory after the overwrites, MB");
-            note("file after the overwrites, MB", databaseBytes() / 1e6);
+            addMemoryFigure("memory after the overwrites, MB");
+            addFigure("file after the overwrites, MB", databaseBytes() / 1e6);
         }
 
-        private void watched() throws IOException {
-            say("is watched by " + watchers);
-            try (var later = Meter.timer();
+        private void withWatchers() throws IOException {
+            println("is watched by " + watchers);
+            try (var scheduler = Meter.timer();
                     var connections = new Connections(target().endpoints(), 100);
                     var _ = new WatchLoad(
                             writing,
                             connections,
-                            new Meter(0, later),
+                            new Meter(0, scheduler),
                             Math.min(watchers, datasetOptions.keys()),
                             1,
                             1)) {
-                noteMemory("memory with watchers, MB");
-                later.shutdownNow();
+                addMemoryFigure("memory with watchers, MB");
+                scheduler.shutdownNow();
             }
         }
 
-        private void connectedTo() throws IOException {
-            int clients = Sockets.affordable(sockets, progress);
-            say("is connected to by " + clients + " who say nothing");
+        private void withIdleConnections() throws IOException {
+            int clients = Sockets.capByFileLimit(sockets, progress);
+            println("is connected to by " + clients + " who say nothing");
             try (var _ = new Sockets(member.endpoint(), clients, progress)) {
-                noteMemory("memory with connections, MB");
+                addMemoryFigure("memory with connections, MB");
             }
         }
 
         private void killed() throws IOException, InterruptedException {
-            say("is killed");
+            println("is killed");
             try (var connections = new Connections(target().endpoints(), 100)) {
                 CatchUpLoad.write(Settings.plain(datasetOptions, logEntries), connections);
             }
             member.kill();
-            note("start after a kill, s", secondsToServing());
+            addFigure("start after a kill, s", secondsToServing());
         }
 
         private Trial.Target target() {
@@ -190,17 +191,17 @@ public final class Footprint implements Callable<Integer> {
             return Stopwatch.seconds(() -> member.start(program));
         }
 
-        private void noteMemory(String title) throws IOException {
-            note(title, ProcessFigures.of(member.pid()).residentBytes() / 1e6);
+        private void addMemoryFigure(String title) throws IOException {
+            addFigure(title, ProcessFigures.of(member.pid()).residentBytes() / 1e6);
         }
 
-        private void note(String title, double value) {
+        private void addFigure(String title, double value) {
             figures.computeIfAbsent(title, _ -> new ArrayList<>()).add(value);
-            say(title + String.format(Locale.ROOT, ": %.2f", value));
+            println(title + String.format(Locale.ROOT, ": %.2f", value));
         }
 
-        private void say(String what) {
-            progress.say("  " + program.name() + " " + what.strip());
+        private void println(String what) {
+            progress.println("  " + program.name() + " " + what.strip());
         }
 
         private long databaseBytes() throws IOException {

@@ -40,14 +40,14 @@ public final class Idle implements Callable<Integer> {
 
     private void measure(Program program, Cluster cluster) throws IOException, InterruptedException {
         List<Program> programs = Collections.nCopies(members, program);
-        double founded = Stopwatch.seconds(() -> cluster.start(programs));
+        double bootstrapSeconds = Stopwatch.seconds(() -> cluster.start(programs));
         for (Member member : cluster.members()) {
             member.terminate();
         }
-        double restarted = Stopwatch.seconds(() -> cluster.start(programs));
+        double restartAllSeconds = Stopwatch.seconds(() -> cluster.start(programs));
         Member follower = cluster.others(cluster.leader()).getFirst();
         follower.terminate();
-        double one = Stopwatch.seconds(() -> follower.start(program));
+        double restartOneSeconds = Stopwatch.seconds(() -> follower.start(program));
         List<Long> pids = cluster.members().stream().map(Member::pid).toList();
         long before = ProcessFigures.ofAll(pids).cpuNanos();
         long begin = System.nanoTime();
@@ -57,9 +57,9 @@ public final class Idle implements Callable<Integer> {
         System.out.printf(
                 "%-10s %10.2f s %10.2f s %10.2f s %10.0f MiB %12.2f %%%n",
                 program.name(),
-                founded,
-                restarted,
-                one,
+                bootstrapSeconds,
+                restartAllSeconds,
+                restartOneSeconds,
                 after.residentBytes() / 1048576.0 / members,
                 100 * busy / members);
     }

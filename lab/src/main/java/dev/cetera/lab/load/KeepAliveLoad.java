@@ -52,8 +52,8 @@ final class KeepAliveLoad implements Load {
             clients.get(i).call.cancel("the run is over", null);
             var revoke =
                     LeaseRevokeRequest.newBuilder().setID(clients.get(i).lease).build();
-            var answer = LeaseGrpc.newBlockingStub(connections.channel(i)).leaseRevoke(revoke);
-            if (!answer.hasHeader()) {
+            var response = LeaseGrpc.newBlockingStub(connections.channel(i)).leaseRevoke(revoke);
+            if (!response.hasHeader()) {
                 throw new IllegalStateException("the answer to a lease's revocation has no header");
             }
         }
@@ -65,7 +65,7 @@ final class KeepAliveLoad implements Load {
         private final ClientCall<byte[], byte[]> call;
         private final Meter meter;
         private final AtomicInteger active;
-        private long askedNanos;
+        private long sentNanos;
 
         Client(long lease, ClientCall<byte[], byte[]> call, Meter meter, AtomicInteger active) {
             this.lease = lease;
@@ -78,23 +78,23 @@ final class KeepAliveLoad implements Load {
 
         void start() {
             call.start(this, new Metadata());
-            ask();
+            sendKeepAlive();
         }
 
-        private void ask() {
+        private void sendKeepAlive() {
             if (!meter.admit()) {
                 active.decrementAndGet();
                 return;
             }
-            askedNanos = System.nanoTime();
+            sentNanos = System.nanoTime();
             call.request(1);
             call.sendMessage(request);
         }
 
         @Override
-        public void onMessage(byte[] answer) {
-            meter.answered(System.nanoTime() - askedNanos);
-            ask();
+        public void onMessage(byte[] response) {
+            meter.recordLatency(System.nanoTime() - sentNanos);
+            sendKeepAlive();
         }
 
         @Override

@@ -26,13 +26,13 @@ final class Meter {
     private final Recorder recorder = new Recorder(MAX_NANOS, 3);
     private final ConcurrentHashMap<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final AtomicLong left;
-    private final ScheduledExecutorService later;
+    private final ScheduledExecutorService scheduler;
     private volatile boolean stopped;
 
     /// Creates a meter that admits `total` requests. [Long#MAX_VALUE] means no limit.
-    Meter(long total, ScheduledExecutorService later) {
+    Meter(long total, ScheduledExecutorService scheduler) {
         this.left = new AtomicLong(total);
-        this.later = later;
+        this.scheduler = scheduler;
     }
 
     /// Returns a scheduler for meters. It discards tasks submitted after shutdown, because responses can still
@@ -55,19 +55,19 @@ final class Meter {
         stopped = true;
     }
 
-    void answered(long latencyNanos) {
+    void recordLatency(long latencyNanos) {
         recorder.recordValue(Math.clamp(latencyNanos, 0, MAX_NANOS));
     }
 
     /// Counts an error, unless the meter has stopped: errors caused by the end of the run do not count.
     void failed(String what) {
         if (!stopped) {
-            lost(what);
+            recordError(what);
         }
     }
 
     /// Counts an error, even if the meter has stopped.
-    void lost(String what) {
+    void recordError(String what) {
         errors.computeIfAbsent(what, _ -> new LongAdder()).increment();
     }
 
@@ -76,12 +76,12 @@ final class Meter {
     }
 
     void afterError(Runnable next) {
-        var _ = later.schedule(next, AFTER_ERROR_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = scheduler.schedule(next, AFTER_ERROR_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /// Runs `next` when [System#nanoTime] has reached `nanos`.
     void at(long nanos, Runnable next) {
-        var _ = later.schedule(next, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        var _ = scheduler.schedule(next, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     }
 
     /// Returns the latencies recorded since the last call.
@@ -95,7 +95,7 @@ final class Meter {
         return sum;
     }
 
-    void forget() {
+    void reset() {
         recorder.reset();
         errors.clear();
     }

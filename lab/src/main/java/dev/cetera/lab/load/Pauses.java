@@ -162,36 +162,41 @@ public final class Pauses implements Callable<Integer> {
         cluster.start(Collections.nCopies(cluster.members().size(), program));
         var leader = cluster.leader();
         var target = new Trial.Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
-        var late = follower ? cluster.others(leader).getFirst() : null;
+        var laggingFollower = follower ? cluster.others(leader).getFirst() : null;
         Settings writing = Settings.plain(datasetOptions, history);
         var trial = new Trial(writing, progress);
-        progress.say(
+        progress.println(
                 program.name() + ": writes " + datasetOptions.keys() + " keys and " + history + " revisions of them");
         trial.fill(target);
-        if (late != null) {
-            late.freeze();
+        if (laggingFollower != null) {
+            laggingFollower.freeze();
         }
         long first;
         try (var connections = new Connections(target.endpoints(), writing.connections())) {
             first = CatchUpLoad.write(writing, connections);
         }
-        try (var later = Meter.timer();
+        try (var scheduler = Meter.timer();
                 var busy = new Connections(target.endpoints(), 4);
-                var probing = Connections.apart(target.endpoints(), 10)) {
-            var putting = new Meter(Long.MAX_VALUE, later);
-            var getting = new Meter(Long.MAX_VALUE, later);
+                var probeConnections = Connections.withOwnEventLoop(target.endpoints(), 10)) {
+            var putMeter = new Meter(Long.MAX_VALUE, scheduler);
+            var getMeter = new Meter(Long.MAX_VALUE, scheduler);
             Settings probes = writing.withClients(PROBES).withRate(RATE);
-            try (Load puts = Workload.PUT.open(probes, probing, putting);
-                    Load gets = Workload.RANGE_LINEARIZABLE.open(probes, probing, getting)) {
+            try (Load puts = Workload.PUT.open(probes, probeConnections, putMeter);
+                    Load gets = Workload.RANGE_LINEARIZABLE.open(probes, probeConnections, getMeter)) {
                 puts.start();
                 gets.start();
                 var scenarios = new Scenarios(
-                        target, leader.dataDir().resolve("member/snap/db").toRealPath(), busy, putting, getting, later);
-                return late == null ? scenarios.all(first) : scenarios.whenBack(late);
+                        target,
+                        leader.dataDir().resolve("member/snap/db").toRealPath(),
+                        busy,
+                        putMeter,
+                        getMeter,
+                        scheduler);
+                return laggingFollower == null ? scenarios.all(first) : scenarios.followerCatchUp(laggingFollower);
             } finally {
-                putting.stop();
-                getting.stop();
-                later.shutdownNow();
+                putMeter.stop();
+                getMeter.stop();
+                scheduler.shutdownNow();
             }
         }
     }
@@ -201,9 +206,9 @@ public final class Pauses implements Callable<Integer> {
         private final Trial.Target target;
         private final Path file;
         private final Connections busy;
-        private final Meter putting;
-        private final Meter getting;
-        private final ScheduledExecutorService later;
+        private final Meter putMeter;
+        private final Meter getMeter;
+        private final ScheduledExecutorService scheduler;
         private final ManagedChannel channel;
         private final List<Line> lines = new ArrayList<>();
 
@@ -211,15 +216,15 @@ public final class Pauses implements Callable<Integer> {
                 Trial.Target target,
                 Path file,
                 Connections busy,
-                Meter putting,
-                Meter getting,
-                ScheduledExecutorService later) {
-            this.later = later;
+                Meter putMeter,
+                Meter getMeter,
+                ScheduledExecutorService scheduler) {
+            this.scheduler = scheduler;
             this.target = target;
             this.file = file;
             this.busy = busy;
-            this.putting = putting;
-            this.getting = getting;
+            this.putMeter = putMeter;
+            this.getMeter = getMeter;
             this.channel = busy.channel(0);
         }
 
@@ -229,13 +234,13 @@ public final class Pauses implements Callable<Integer> {
             during("nothing", () -> {});
         }
 
-        /// Measures while the frozen follower `late` resumes and catches up. It becomes healthy once it can
-        /// read the committed entries.
-        List<Line> whenBack(Member late) throws IOException, InterruptedException {
+        /// Measures while the frozen follower resumes and catches up. It becomes healthy once it can read the committed
+        /// entries.
+        List<Line> followerCatchUp(Member laggingFollower) throws IOException, InterruptedException {
             begin();
             during("follower catches up", () -> {
-                late.thaw();
-                late.awaitHealthy(PATIENCE);
+                laggingFollower.thaw();
+                laggingFollower.awaitHealthy(PATIENCE);
             });
             return lines;
         }
@@ -261,28 +266,28 @@ public final class Pauses implements Callable<Integer> {
             // Run the lists late: the disk may stall while the OS reclaims the memory that this process used for them.
             during(lists + " full lists", this::list);
             if (crowded) {
-                crowds();
+                floods();
             }
             return lines;
         }
 
-        private void crowds() throws IOException, InterruptedException {
+        private void floods() throws IOException, InterruptedException {
             var connectionFloods =
                     new ConnectionFloods(target.endpoints(), Settings.plain(datasetOptions, history), least, progress);
             during(clients + " clients put", () -> connectionFloods.put(clients));
             during(watchers + " watchers", () -> connectionFloods.watch(watchers));
-            int silent = Sockets.affordable(sockets, progress);
-            during(silent + " silent clients", () -> connectionFloods.keepSilent(silent));
-            during(slow + " slow clients", () -> connectionFloods.askSlowly(slow));
+            int silent = Sockets.capByFileLimit(sockets, progress);
+            during(silent + " silent clients", () -> connectionFloods.holdIdleConnections(silent));
+            during(slow + " slow clients", () -> connectionFloods.sendSlowly(slow));
         }
 
         private void during(String title, Work work) throws IOException, InterruptedException {
-            progress.say(target.name() + ": " + title);
+            progress.println(target.name() + ": " + title);
             for (long pid : target.pids()) {
-                ProcessFigures.forgetPeak(pid);
+                ProcessFigures.resetPeak(pid);
             }
-            putting.interval();
-            getting.interval();
+            putMeter.interval();
+            getMeter.interval();
             long begin = System.nanoTime();
             try {
                 work.run();
@@ -296,21 +301,21 @@ public final class Pauses implements Callable<Integer> {
                     title,
                     target.name(),
                     nanos / 1e9,
-                    putting.interval(),
-                    getting.interval(),
+                    putMeter.interval(),
+                    getMeter.interval(),
                     ProcessFigures.ofAll(target.pids()).peakBytes(),
                     Files.size(file)));
-            var errors = new ArrayList<>(putting.errors().entrySet());
-            errors.addAll(getting.errors().entrySet());
+            var errors = new ArrayList<>(putMeter.errors().entrySet());
+            errors.addAll(getMeter.errors().entrySet());
             if (!errors.isEmpty()) {
-                progress.say(target.name() + ": " + title + ": probes failed: " + errors);
-                putting.forget();
-                getting.forget();
+                progress.println(target.name() + ": " + title + ": probes failed: " + errors);
+                putMeter.reset();
+                getMeter.reset();
             }
         }
 
         private void catchUp(long first) {
-            var once = new Meter(1, later);
+            var once = new Meter(1, scheduler);
             try (Load watcher = new CatchUpLoad(busy, once, 1, first, history)) {
                 watcher.start();
                 Await.await("the watcher has caught up", PATIENCE, watcher::idle);
@@ -350,15 +355,15 @@ public final class Pauses implements Callable<Integer> {
                     .toByteArray();
             try (var threads =
                     Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory())) {
-                var answers = new ArrayList<Future<Integer>>();
+                var responses = new ArrayList<Future<Integer>>();
                 for (int i = 0; i < lists; i++) {
                     var connection = busy.channel(i);
-                    answers.add(threads.submit(() ->
+                    responses.add(threads.submit(() ->
                             ClientCalls.blockingUnaryCall(connection, RawMethods.RANGE, CallOptions.DEFAULT, request)));
                 }
-                for (Future<Integer> answer : answers) {
-                    if (answer.get() < datasetOptions.keys() * datasetOptions.valueSize()) {
-                        throw new IllegalStateException("a list of " + answer.get() + " bytes is too short");
+                for (Future<Integer> response : responses) {
+                    if (response.get() < datasetOptions.keys() * datasetOptions.valueSize()) {
+                        throw new IllegalStateException("a list of " + response.get() + " bytes is too short");
                     }
                 }
             }

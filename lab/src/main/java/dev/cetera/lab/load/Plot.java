@@ -20,7 +20,7 @@ final class Plot {
     private static final int TOP = 76;
     private static final int GAP = 14;
     private static final int LABEL = 80;
-    private static final String[] COLOURS = {"#1b7f5c", "#b0b7c3", "#d98b3a", "#5577aa"};
+    private static final String[] COLORS = {"#1b7f5c", "#b0b7c3", "#d98b3a", "#5577aa"};
 
     /// A metric to plot.
     private record Column(String title, String format, ToDoubleFunction<Result> value) {}
@@ -54,7 +54,7 @@ final class Plot {
         line(svg, "<rect width=\"100%%\" height=\"100%%\" fill=\"white\"/>");
         text(svg, 10, 20, "start", caption);
         for (int s = 0; s < servers.size(); s++) {
-            line(svg, "<rect x=\"%d\" y=\"32\" width=\"10\" height=\"10\" fill=\"%s\"/>", 10 + s * 110, colour(s));
+            line(svg, "<rect x=\"%d\" y=\"32\" width=\"10\" height=\"10\" fill=\"%s\"/>", 10 + s * 110, color(s));
             text(svg, 25 + s * 110, 41, "start", servers.get(s));
         }
         for (int c = 0; c < COLUMNS.size(); c++) {
@@ -76,7 +76,7 @@ final class Plot {
 
     private static void bars(
             StringBuilder svg, int left, int top, Column column, List<String> servers, List<Result> cell) {
-        double most = cell.stream().mapToDouble(column.value()).max().orElse(0);
+        double maxValue = cell.stream().mapToDouble(column.value()).max().orElse(0);
         for (Result result : cell) {
             double value = column.value().applyAsDouble(result);
             if (!Double.isFinite(value)) {
@@ -84,7 +84,7 @@ final class Plot {
             }
             int server = servers.indexOf(result.server());
             int y = top + server * (BAR + 2);
-            double length = most == 0 ? 0 : value / most * (CELL - LABEL);
+            double length = maxValue == 0 ? 0 : value / maxValue * (CELL - LABEL);
             line(
                     svg,
                     "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>",
@@ -92,13 +92,13 @@ final class Plot {
                     y,
                     length,
                     BAR,
-                    colour(server));
+                    color(server));
             text(svg, left + (int) length + 4, y + BAR - 3, "start", Report.number(column.format(), value));
         }
     }
 
-    private static String colour(int server) {
-        return COLOURS[server % COLOURS.length];
+    private static String color(int server) {
+        return COLORS[server % COLORS.length];
     }
 
     private static void text(StringBuilder svg, int x, int y, String anchor, String text) {

@@ -10,7 +10,7 @@ import java.util.List;
 /// The CPU and memory use of a process, as reported by Linux.
 ///
 /// @param cpuNanos the user and system CPU time since the process started
-/// @param peakBytes the peak resident set size since [#forgetPeak]
+/// @param peakBytes the peak resident set size since [#resetPeak]
 public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) {
     /// Linux reports CPU time at 100 ticks per second (`USER_HZ`), regardless of its internal timer frequency.
     private static final long NANOS_PER_TICK = 10_000_000;
@@ -50,10 +50,10 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
 
     /// Resets the peak resident set size. Has no effect on another user's process, whose peak then covers its whole
     /// lifetime.
-    static void forgetPeak(long pid) throws IOException {
-        Path switchboard = Path.of("/proc", Long.toString(pid), "clear_refs");
-        if (Files.isWritable(switchboard)) {
-            Files.writeString(switchboard, "5");
+    static void resetPeak(long pid) throws IOException {
+        Path clearRefs = Path.of("/proc", Long.toString(pid), "clear_refs");
+        if (Files.isWritable(clearRefs)) {
+            Files.writeString(clearRefs, "5");
         }
     }
 

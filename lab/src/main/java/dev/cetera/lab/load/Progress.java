@@ -14,17 +14,17 @@ import org.HdrHistogram.Histogram;
 final class Progress {
     private final PrintStream out;
     private final boolean terminal;
-    private final long everyNanos;
-    private final Histogram since = new Histogram(3);
+    private final long intervalNanos;
+    private final Histogram latencies = new Histogram(3);
 
-    private String what = "";
+    private String title = "";
     private long startNanos;
     private long lastNanos;
 
     private Progress(PrintStream out, boolean terminal) {
         this.out = out;
         this.terminal = terminal;
-        this.everyNanos = terminal ? TimeUnit.MILLISECONDS.toNanos(500) : TimeUnit.SECONDS.toNanos(4);
+        this.intervalNanos = terminal ? TimeUnit.MILLISECONDS.toNanos(500) : TimeUnit.SECONDS.toNanos(4);
     }
 
     static Progress onStandardError() {
@@ -34,33 +34,33 @@ final class Progress {
     }
 
     /// Prints a permanent line.
-    void say(String line) {
+    void println(String line) {
         out.println(line);
     }
 
-    void begin(String newWhat) {
-        what = newWhat;
+    void begin(String newTitle) {
+        title = newTitle;
         startNanos = System.nanoTime();
         lastNanos = startNanos;
-        since.reset();
+        latencies.reset();
     }
 
     /// Adds an interval's latencies, and updates the status line if it is due.
     ///
     /// @param errors the number of distinct errors so far
     void tick(Histogram interval, int errors) {
-        since.add(interval);
+        latencies.add(interval);
         long now = System.nanoTime();
-        if (now - lastNanos < everyNanos) {
+        if (now - lastNanos < intervalNanos) {
             return;
         }
         String line = String.format(
                 Locale.ROOT,
                 "  %-28s %4d s  %,10.0f/s  p99 %8.2f ms%s",
-                what,
+                title,
                 TimeUnit.NANOSECONDS.toSeconds(now - startNanos),
-                since.getTotalCount() * 1e9 / (now - lastNanos),
-                since.getValueAtPercentile(99) / 1e6,
+                latencies.getTotalCount() * 1e9 / (now - lastNanos),
+                latencies.getValueAtPercentile(99) / 1e6,
                 errors == 0 ? "" : "  ERRORS");
         if (terminal) {
             out.print("\r" + line + "\u001b[K");
@@ -69,7 +69,7 @@ final class Progress {
             out.println(line);
         }
         lastNanos = now;
-        since.reset();
+        latencies.reset();
     }
 
     /// Erases the status line.

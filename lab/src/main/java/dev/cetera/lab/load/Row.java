@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /// @param title the name on the command line, such as `put` or `put@16000`
 record Row(String title, Workload workload, Settings settings) {
     /// The extra default rows, which measure puts with very few and very many clients.
-    private static final List<String> MORE = List.of("put@1", "put@100", "put@16000");
+    private static final List<String> EXTRA_ROWS = List.of("put@1", "put@100", "put@16000");
 
     /// Parses `workload` or `workload@clients`. Without a count, the number of clients comes from `settings`.
     static Row of(String title, Settings settings) {
@@ -26,7 +26,7 @@ record Row(String title, Workload workload, Settings settings) {
     }
 
     static List<Row> all(Settings settings) {
-        return Stream.concat(Stream.of(Workload.values()).map(Workload::title), MORE.stream())
+        return Stream.concat(Stream.of(Workload.values()).map(Workload::title), EXTRA_ROWS.stream())
                 .map(title -> of(title, settings))
                 .toList();
     }

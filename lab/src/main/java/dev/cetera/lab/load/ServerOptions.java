@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 /// The options that select the servers to compare and the location of their data.
 public final class ServerOptions {
     /// Raises the quota to 8 GiB, so that a long run of puts does not exhaust it.
-    private static final String ROOM = "--quota-backend-bytes=8589934592";
+    private static final String QUOTA_FLAG = "--quota-backend-bytes=8589934592";
 
     @Option(
             names = "--server",
@@ -61,7 +61,7 @@ public final class ServerOptions {
         void of(Cluster cluster) throws IOException, InterruptedException;
     }
 
-    boolean several() {
+    boolean hasSecondServer() {
         return against != null;
     }
 
@@ -88,7 +88,7 @@ public final class ServerOptions {
     /// Runs `use` on a new cluster in a temporary directory, which is deleted afterwards.
     public void fresh(int members, Use use) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
-        try (Cluster cluster = Cluster.of(root, members, ROOM)) {
+        try (Cluster cluster = Cluster.of(root, members, QUOTA_FLAG)) {
             use.of(cluster);
         } finally {
             deleteTree(root);
@@ -98,7 +98,7 @@ public final class ServerOptions {
     /// Like [#fresh], with mutual TLS for clients and peers.
     public void freshWithTls(int members, Use use) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
-        try (Cluster cluster = Cluster.encrypted(ClusterTls.generateRsa(root), root, members, ROOM)) {
+        try (Cluster cluster = Cluster.encrypted(ClusterTls.generateRsa(root), root, members, QUOTA_FLAG)) {
             use.of(cluster);
         } finally {
             deleteTree(root);

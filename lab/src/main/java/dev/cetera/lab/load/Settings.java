@@ -85,10 +85,10 @@ record Settings(
     }
 
     /// Returns a copy with the given number of clients, and at most one connection per client.
-    Settings withClients(int others) {
+    Settings withClients(int newClients) {
         return new Settings(
-                others,
-                Math.min(connections, others),
+                newClients,
+                Math.min(connections, newClients),
                 total,
                 duration,
                 warmUp,
@@ -102,9 +102,9 @@ record Settings(
                 seed);
     }
 
-    private static void atLeast(String option, long value, long least) {
-        if (value < least) {
-            throw new IllegalArgumentException(option + " " + value + ": expected at least " + least);
+    private static void atLeast(String option, long value, long minimum) {
+        if (value < minimum) {
+            throw new IllegalArgumentException(option + " " + value + ": expected at least " + minimum);
         }
     }
 }

@@ -17,19 +17,19 @@ final class SlowLoris {
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\0\0\0\4\0\0\0\0\0" + "\0\40\0\1\4\0\0\0\1" + "a";
 
     /// The payloads. The last byte of each is repeated indefinitely.
-    private static final List<byte[]> TEXTS = Stream.of(HTTP_1, HTTP_2)
+    private static final List<byte[]> PAYLOADS = Stream.of(HTTP_1, HTTP_2)
             .map(text -> text.getBytes(StandardCharsets.ISO_8859_1))
             .toList();
 
     private SlowLoris() {}
 
     /// Runs one slow client per connection. Returns how many connections the server had closed by the last write.
-    static int talk(Sockets clients, double seconds) throws InterruptedException {
+    static int run(Sockets clients, double seconds) throws InterruptedException {
         int cutOff = 0;
         for (int second = 0; second < seconds; second++) {
             cutOff = 0;
             for (int client = 0; client < clients.count(); client++) {
-                if (!clients.say(client, words(client, second))) {
+                if (!clients.send(client, nextBytes(client, second))) {
                     cutOff++;
                 }
             }
@@ -40,9 +40,9 @@ final class SlowLoris {
 
     /// Returns the bytes to send in the given second: first everything up to the client's offset, then one byte at
     /// a time.
-    private static byte[] words(int client, int second) {
-        byte[] text = TEXTS.get(client % TEXTS.size());
-        int slowFrom = client / TEXTS.size() % text.length;
+    private static byte[] nextBytes(int client, int second) {
+        byte[] text = PAYLOADS.get(client % PAYLOADS.size());
+        int slowFrom = client / PAYLOADS.size() % text.length;
         int at = Math.min(slowFrom + second, text.length - 1);
         return Arrays.copyOfRange(text, second == 0 ? 0 : at, at + 1);
     }

@@ -15,14 +15,14 @@ import java.util.List;
 /// Confined to the thread that opens them.
 final class Sockets implements AutoCloseable {
     /// File descriptors reserved for this process's jars and other connections.
-    private static final int OTHER_FILES = 500;
+    private static final int RESERVED_DESCRIPTORS = 500;
 
     /// Connections per source address. An address has about 28,000 ephemeral ports, but other sockets need some,
     /// and a closed one stays in TIME_WAIT for a minute.
     private static final int PER_ADDRESS = 10_000;
 
     /// Allows for SYN retransmissions after 1, 3 and 7 seconds while the server's accept queue is full.
-    private static final int PATIENCE_MILLIS = 10_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
     private final List<Socket> open = new ArrayList<>();
 
@@ -36,11 +36,11 @@ final class Sockets implements AutoCloseable {
                 open.add(socket);
                 byte[] from = {127, 0, 0, (byte) (1 + i / PER_ADDRESS)};
                 socket.bind(new InetSocketAddress(InetAddress.getByAddress(from), 0));
-                socket.connect(server, PATIENCE_MILLIS);
+                socket.connect(server, CONNECT_TIMEOUT_MILLIS);
             }
         } catch (SocketTimeoutException _) {
             open.removeLast().close();
-            progress.say("  the server lets in " + open.size() + " connections of " + count);
+            progress.println("  the server lets in " + open.size() + " connections of " + count);
         } catch (IOException e) {
             close();
             throw e;
@@ -48,15 +48,15 @@ final class Sockets implements AutoCloseable {
     }
 
     /// Returns `wanted`, capped by this process's file descriptor limit. Reports a shortfall to `progress`.
-    static int affordable(int wanted, Progress progress) {
+    static int capByFileLimit(int wanted, Progress progress) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long files = system.getMaxFileDescriptorCount();
-            int most = Math.clamp(files - OTHER_FILES, 0, wanted);
-            if (most < wanted) {
-                progress.say("  " + most + " connections, not " + wanted + ": no more than " + files
+            int allowed = Math.clamp(files - RESERVED_DESCRIPTORS, 0, wanted);
+            if (allowed < wanted) {
+                progress.println("  " + allowed + " connections, not " + wanted + ": no more than " + files
                         + " files may be open (ulimit -n)");
             }
-            return most;
+            return allowed;
         }
         return wanted;
     }
@@ -66,9 +66,9 @@ final class Sockets implements AutoCloseable {
     }
 
     /// Writes to one connection. Returns false if the server has closed it.
-    boolean say(int number, byte[] words) {
+    boolean send(int number, byte[] bytes) {
         try {
-            open.get(number).getOutputStream().write(words);
+            open.get(number).getOutputStream().write(bytes);
             return true;
         } catch (IOException _) {
             return false;

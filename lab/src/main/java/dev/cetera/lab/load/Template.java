@@ -19,8 +19,8 @@ final class Template {
     private Template(byte[] bytes, int keySize) {
         this.bytes = bytes;
         this.keySize = keySize;
-        this.firstAt = placesOf(first(keySize), bytes);
-        this.endAt = placesOf(end(keySize), bytes);
+        this.firstAt = offsetsOf(first(keySize), bytes);
+        this.endAt = offsetsOf(end(keySize), bytes);
     }
 
     /// Returns the placeholder for the start key.
@@ -72,15 +72,15 @@ final class Template {
         return bytes;
     }
 
-    private static int[] placesOf(ByteString mark, byte[] bytes) {
+    private static int[] offsetsOf(ByteString mark, byte[] bytes) {
         ByteBuffer wanted = mark.asReadOnlyByteBuffer();
-        List<Integer> places = new ArrayList<>();
+        List<Integer> offsets = new ArrayList<>();
         for (int at = 0; at + mark.size() <= bytes.length; at++) {
             if (ByteBuffer.wrap(bytes, at, mark.size()).equals(wanted)) {
-                places.add(at);
+                offsets.add(at);
                 at += mark.size() - 1;
             }
         }
-        return places.stream().mapToInt(Integer::intValue).toArray();
+        return offsets.stream().mapToInt(Integer::intValue).toArray();
     }
 }

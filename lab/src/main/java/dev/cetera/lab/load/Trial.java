@@ -69,14 +69,14 @@ final class Trial {
 
     /// Runs the row's workload. A run by duration starts measuring after `warmUp`.
     Result run(Target target, Row row, Duration warmUp) throws IOException, InterruptedException {
-        try (var later = Meter.timer();
+        try (var scheduler = Meter.timer();
                 var connections = Connections.to(target, row.settings().connections())) {
-            var meter = new Meter(settings.total() == 0 ? Long.MAX_VALUE : settings.total(), later);
+            var meter = new Meter(settings.total() == 0 ? Long.MAX_VALUE : settings.total(), scheduler);
             try (Load load = row.workload().open(row.settings(), connections, meter)) {
                 return measure(target, row, warmUp, meter, load);
             } finally {
                 meter.stop();
-                later.shutdownNow();
+                scheduler.shutdownNow();
             }
         }
     }
@@ -88,11 +88,11 @@ final class Trial {
         long length = byTime ? settings.duration().toNanos() : Long.MAX_VALUE;
         if (byTime) {
             load.start();
-            watch(meter, load, warmUp.toNanos(), new Histogram(3));
-            meter.forget();
+            collectLatencies(meter, load, warmUp.toNanos(), new Histogram(3));
+            meter.reset();
         }
         for (long pid : target.pids()) {
-            ProcessFigures.forgetPeak(pid);
+            ProcessFigures.resetPeak(pid);
         }
         long serverCpu = cpuNanos(target);
         long clientCpu = ProcessFigures.of(ProcessHandle.current().pid()).cpuNanos();
@@ -100,7 +100,7 @@ final class Trial {
             load.start();
         }
         var latency = new Histogram(3);
-        long nanos = watch(meter, load, length, latency);
+        long nanos = collectLatencies(meter, load, length, latency);
         clientCpu = ProcessFigures.of(ProcessHandle.current().pid()).cpuNanos() - clientCpu;
         serverCpu = cpuNanos(target) - serverCpu;
         meter.stop();
@@ -122,19 +122,19 @@ final class Trial {
 
     /// Collects latencies into `sum` for `nanos` or until the load finishes, and returns the elapsed time. Keeps
     /// waiting if no response has arrived yet, because the first responses to thousands of new clients are slow.
-    private long watch(Meter meter, Load load, long nanos, Histogram sum) throws InterruptedException {
+    private long collectLatencies(Meter meter, Load load, long nanos, Histogram sum) throws InterruptedException {
         long start = System.nanoTime();
-        long passed = 0;
+        long elapsed = 0;
         boolean idle = false;
-        while (!idle && (passed < nanos || (nothingYet(meter, sum) && passed - nanos < Load.DRAIN.toNanos()))) {
-            TimeUnit.NANOSECONDS.sleep(passed < nanos ? Math.min(TICK_NANOS, nanos - passed) : TICK_NANOS);
+        while (!idle && (elapsed < nanos || (nothingYet(meter, sum) && elapsed - nanos < Load.DRAIN.toNanos()))) {
+            TimeUnit.NANOSECONDS.sleep(elapsed < nanos ? Math.min(TICK_NANOS, nanos - elapsed) : TICK_NANOS);
             idle = load.idle();
-            passed = System.nanoTime() - start;
+            elapsed = System.nanoTime() - start;
             Histogram interval = meter.interval();
             sum.add(interval);
             progress.tick(interval, meter.errors().size());
         }
-        return passed;
+        return elapsed;
     }
 
     private static boolean nothingYet(Meter meter, Histogram sum) {
@@ -146,7 +146,7 @@ final class Trial {
         long end = System.nanoTime() + deadline.toNanos();
         while (!load.idle()) {
             if (System.nanoTime() - end > 0) {
-                meter.lost("clients still without an answer " + deadline.toSeconds() + " s after the end");
+                meter.recordError("clients still without an answer " + deadline.toSeconds() + " s after the end");
                 return;
             }
             TimeUnit.MILLISECONDS.sleep(5);

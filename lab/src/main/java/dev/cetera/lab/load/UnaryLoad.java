@@ -79,27 +79,27 @@ final class UnaryLoad implements Load {
         void startAt(long nowNanos, int number, int of) {
             dueNanos = nowNanos + intervalNanos * number / of;
             if (intervalNanos == 0) {
-                ask();
+                send();
             } else {
-                meter.at(dueNanos, this::ask);
+                meter.at(dueNanos, this::send);
             }
         }
 
         private void next() {
             if (intervalNanos == 0) {
                 dueNanos = System.nanoTime();
-                ask();
+                send();
                 return;
             }
             dueNanos += intervalNanos;
             if (dueNanos <= System.nanoTime()) {
-                ask();
+                send();
             } else {
-                meter.at(dueNanos, this::ask);
+                meter.at(dueNanos, this::send);
             }
         }
 
-        private void ask() {
+        private void send() {
             if (!meter.admit()) {
                 active.decrementAndGet();
                 return;
@@ -114,11 +114,11 @@ final class UnaryLoad implements Load {
         }
 
         private final class Answer extends ClientCall.Listener<Integer> {
-            private final int least;
+            private final int minSize;
             private int size = -1;
 
-            Answer(int least) {
-                this.least = least;
+            Answer(int minSize) {
+                this.minSize = minSize;
             }
 
             @Override
@@ -131,11 +131,11 @@ final class UnaryLoad implements Load {
                 if (!status.isOk()) {
                     meter.failed(status);
                     meter.afterError(Client.this::next);
-                } else if (size < least) {
-                    meter.failed("answer of " + size + " bytes where at least " + least + " were due");
+                } else if (size < minSize) {
+                    meter.failed("answer of " + size + " bytes where at least " + minSize + " were due");
                     meter.afterError(Client.this::next);
                 } else {
-                    meter.answered(System.nanoTime() - dueNanos);
+                    meter.recordLatency(System.nanoTime() - dueNanos);
                     next();
                 }
             }

@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// count.
 final class WatchLoad implements Load {
     private static final int STAMP_BYTES = 24;
-    private static final Duration CREATE = Duration.ofSeconds(60);
+    private static final Duration CREATE_TIMEOUT = Duration.ofSeconds(60);
 
     /// A random ID that distinguishes this run's events from those of earlier runs.
     private final long run = ThreadLocalRandom.current().nextLong();
@@ -90,7 +90,7 @@ final class WatchLoad implements Load {
                             .build()
                             .toByteArray());
         }
-        Await.await(watchers + " watchers are created", CREATE, () -> created.get() == watchers);
+        Await.await(watchers + " watchers are created", CREATE_TIMEOUT, () -> created.get() == watchers);
     }
 
     @Override
@@ -157,7 +157,7 @@ final class WatchLoad implements Load {
 
         void delivered(int ofSequence, long startNanos) {
             if (ofSequence == sequence.get()) {
-                meter.answered(System.nanoTime() - startNanos);
+                meter.recordLatency(System.nanoTime() - startNanos);
                 done();
             }
         }

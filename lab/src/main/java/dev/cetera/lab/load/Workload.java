@@ -32,7 +32,7 @@ enum Workload {
     private static final int FANOUT_PUTS = 4;
 
     /// The number of catch-up watchers. More would only measure how the server divides its time among them.
-    private static final int LATE_WATCHERS = 4;
+    private static final int CATCH_UP_WATCHERS = 4;
 
     private static final int MIXED_READS_PERCENT = 90;
 
@@ -85,7 +85,7 @@ enum Workload {
                 new CatchUpLoad(
                         connections,
                         meter,
-                        LATE_WATCHERS,
+                        CATCH_UP_WATCHERS,
                         CatchUpLoad.write(settings, connections),
                         settings.history());
             case LEASE_KEEP_ALIVE -> new KeepAliveLoad(settings, connections, meter);
@@ -115,8 +115,8 @@ enum Workload {
         }
         var template = template(request.build(), settings);
         int starts = settings.keys() - count + 1;
-        int leastAnswer = count * (settings.keySize() + settings.valueSize());
-        return random -> new Request(RawMethods.RANGE, template.with(random.nextInt(starts), count), leastAnswer);
+        int minResponseBytes = count * (settings.keySize() + settings.valueSize());
+        return random -> new Request(RawMethods.RANGE, template.with(random.nextInt(starts), count), minResponseBytes);
     }
 
     private static Function<SplittableRandom, Request> txn(Settings settings) {

@@ -80,7 +80,7 @@ public final class MicroCommand implements Callable<Integer> {
             return 0;
         }
         if (seconds <= 0 || iterations < 1 || warmUp < 0 || forks < 0) {
-            throw wrong("--seconds and --iterations: expected more than 0, --warm-up and --forks at least 0");
+            throw usageError("--seconds and --iterations: expected more than 0, --warm-up and --forks at least 0");
         }
         var length = TimeValue.milliseconds(Math.max(1, Math.round(seconds * 1000)));
         var options = new OptionsBuilder()
@@ -93,14 +93,14 @@ public final class MicroCommand implements Callable<Integer> {
                 .shouldFailOnError(true);
         chosen.forEach(name -> options.include("^" + Pattern.quote(name) + "$"));
         try (var file = log == null ? OutputStream.nullOutputStream() : Files.newOutputStream(log)) {
-            var results = new Runner(options.build(), new Table(out, words(file))).run();
+            var results = new Runner(options.build(), new Table(out, jmhOutput(file))).run();
             return results.size() == chosen.size() ? 0 : 1;
         } catch (RunnerException e) {
             throw new IOException(e.getMessage() + " (--log FILE tells more)", e);
         }
     }
 
-    private static OutputFormat words(OutputStream to) {
+    private static OutputFormat jmhOutput(OutputStream to) {
         return OutputFormatFactory.createFormatInstance(
                 new PrintStream(to, true, StandardCharsets.UTF_8), VerboseMode.NORMAL);
     }
@@ -109,7 +109,7 @@ public final class MicroCommand implements Callable<Integer> {
     private List<String> chosen() {
         try {
             var patterns = regexes.stream().map(Pattern::compile).toList();
-            var all = BenchmarkList.defaultList().getAll(words(OutputStream.nullOutputStream()), List.of()).stream()
+            var all = BenchmarkList.defaultList().getAll(jmhOutput(OutputStream.nullOutputStream()), List.of()).stream()
                     .map(BenchmarkListEntry::getUsername)
                     .sorted()
                     .toList();
@@ -119,15 +119,15 @@ public final class MicroCommand implements Callable<Integer> {
                                     .anyMatch(pattern -> pattern.matcher(name).find()))
                     .toList();
             if (chosen.isEmpty()) {
-                throw wrong(String.join(" ", regexes) + ": expected a part of one of those that --list names");
+                throw usageError(String.join(" ", regexes) + ": expected a part of one of those that --list names");
             }
             return chosen;
         } catch (PatternSyntaxException e) {
-            throw wrong(e.getPattern() + ": " + e.getDescription());
+            throw usageError(e.getPattern() + ": " + e.getDescription());
         }
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
     }
 }

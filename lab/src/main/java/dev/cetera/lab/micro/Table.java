@@ -17,23 +17,23 @@ final class Table implements OutputFormat {
     private static final String PACKAGE = "dev.cetera.";
 
     private final PrintWriter out;
-    private final OutputFormat words;
+    private final OutputFormat delegate;
 
     /// Creates a table that prints to `out`. `delegate` receives all of JMH's own output.
-    Table(PrintWriter out, OutputFormat words) {
+    Table(PrintWriter out, OutputFormat delegate) {
         this.out = out;
-        this.words = words;
+        this.delegate = delegate;
     }
 
     @Override
     public void startRun() {
-        words.startRun();
+        delegate.startRun();
         row("bench", "ns/op", "+/-", "B/op");
     }
 
     @Override
     public void endBenchmark(BenchmarkResult result) {
-        words.endBenchmark(result);
+        delegate.endBenchmark(result);
         var time = result.getPrimaryResult();
         var allocated = result.getSecondaryResults().get("gc.alloc.rate.norm");
         row(
@@ -54,56 +54,56 @@ final class Table implements OutputFormat {
 
     @Override
     public void startBenchmark(BenchmarkParams bench) {
-        words.startBenchmark(bench);
+        delegate.startBenchmark(bench);
     }
 
     @Override
     public void iteration(BenchmarkParams bench, IterationParams params, int iteration) {
-        words.iteration(bench, params, iteration);
+        delegate.iteration(bench, params, iteration);
     }
 
     @Override
     public void iterationResult(BenchmarkParams bench, IterationParams params, int iteration, IterationResult data) {
-        words.iterationResult(bench, params, iteration, data);
+        delegate.iterationResult(bench, params, iteration, data);
     }
 
     @Override
     public void endRun(Collection<RunResult> results) {
-        words.endRun(results);
+        delegate.endRun(results);
     }
 
     @Override
     public void print(String text) {
-        words.print(text);
+        delegate.print(text);
     }
 
     @Override
     public void println(String text) {
-        words.println(text);
+        delegate.println(text);
     }
 
     @Override
     public void verbosePrintln(String text) {
-        words.verbosePrintln(text);
+        delegate.verbosePrintln(text);
     }
 
     @Override
     public void write(int b) {
-        words.write(b);
+        delegate.write(b);
     }
 
     @Override
     public void write(byte[] bytes) throws IOException {
-        words.write(bytes);
+        delegate.write(bytes);
     }
 
     @Override
     public void flush() {
-        words.flush();
+        delegate.flush();
     }
 
     @Override
     public void close() {
-        words.close();
+        delegate.close();
     }
 }

@@ -26,10 +26,10 @@ public final class Network implements AutoCloseable {
     private final Map<Pair, Conditions> conditions = new HashMap<>();
     /// Endpoint names by member ID. Concurrent, unlike the other fields, because it is read for every chunk.
     private final Map<String, String> names = new ConcurrentHashMap<>();
-    private final Set<ProxyConnection> lines = new HashSet<>();
+    private final Set<ProxyConnection> connections = new HashSet<>();
     private final List<Proxy> proxies = new ArrayList<>();
     private final Map<String, Integer> snapshotsTo = new HashMap<>();
-    private int broken;
+    private int abortedSnapshots;
 
     /// Registers `name` for the member whose hexadecimal ID is `identity`.
     public void know(String identity, String name) {
@@ -56,15 +56,15 @@ public final class Network implements AutoCloseable {
 
     /// Sets the conditions from `from` to `to`, for both existing and new connections.
     public void set(String from, String to, Conditions now) {
-        List<ProxyConnection> doomed = List.of();
+        List<ProxyConnection> toReset = List.of();
         synchronized (this) {
             conditions.put(new Pair(from, to), now);
             notifyAll();
             if (now.passage() == Conditions.LinkState.REFUSED) {
-                doomed = between(from, to);
+                toReset = between(from, to);
             }
         }
-        doomed.forEach(ProxyConnection::reset);
+        toReset.forEach(ProxyConnection::reset);
     }
 
     /// Sets the conditions in both directions.
@@ -81,15 +81,15 @@ public final class Network implements AutoCloseable {
 
     /// Resets all connections between two endpoints, whichever side opened them. Buffered bytes are lost.
     public void reset(String one, String other) {
-        List<ProxyConnection> doomed;
+        List<ProxyConnection> toReset;
         synchronized (this) {
-            doomed = between(one, other);
+            toReset = between(one, other);
         }
-        doomed.forEach(ProxyConnection::reset);
+        toReset.forEach(ProxyConnection::reset);
     }
 
     private List<ProxyConnection> between(String one, String other) {
-        return lines.stream()
+        return connections.stream()
                 .filter(proxyConnection -> proxyConnection.isBetween(one, other))
                 .toList();
     }
@@ -101,7 +101,7 @@ public final class Network implements AutoCloseable {
 
     /// Returns the number of snapshot transfers that the proxies aborted on purpose.
     public synchronized int snapshotsBroken() {
-        return broken;
+        return abortedSnapshots;
     }
 
     /// Waits until more than `seen` snapshot transfers to `to` have started. Returns false on timeout.
@@ -141,31 +141,31 @@ public final class Network implements AutoCloseable {
     }
 
     synchronized void snapshotBroken() {
-        broken++;
+        abortedSnapshots++;
     }
 
     synchronized void begun(ProxyConnection proxyConnection) {
-        lines.add(proxyConnection);
+        connections.add(proxyConnection);
     }
 
     synchronized void ended(ProxyConnection proxyConnection) {
-        lines.remove(proxyConnection);
+        connections.remove(proxyConnection);
         notifyAll();
     }
 
     /// Closes all proxies and resets all connections.
     @Override
     public void close() throws IOException {
-        List<Proxy> doors;
+        List<Proxy> openProxies;
         List<ProxyConnection> left;
         synchronized (this) {
-            doors = List.copyOf(proxies);
+            openProxies = List.copyOf(proxies);
         }
-        for (Proxy door : doors) {
-            door.close();
+        for (Proxy openProxy : openProxies) {
+            openProxy.close();
         }
         synchronized (this) {
-            left = List.copyOf(lines);
+            left = List.copyOf(connections);
         }
         left.forEach(ProxyConnection::reset);
     }

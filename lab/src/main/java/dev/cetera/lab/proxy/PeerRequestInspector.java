@@ -15,48 +15,48 @@ final class PeerRequestInspector {
     private static final String SNAPSHOT = "post /raft/snapshot ";
 
     /// The characters kept from the previous chunk, enough to match a header that spans two chunks.
-    private static final int KEPT = 64;
+    private static final int OVERLAP = 64;
 
-    private String before = "";
+    private String tail = "";
     private @Nullable String identity;
-    private @Nullable String fresh;
+    private @Nullable String unreportedIdentity;
     private volatile boolean snapshot;
-    private boolean begun;
+    private boolean unreportedSnapshot;
 
-    void take(byte[] bytes, int length) {
+    void inspect(byte[] bytes, int length) {
         if (identity != null && snapshot) {
             return;
         }
         // ISO 8859-1 maps every byte to exactly one character.
-        String text = before + new String(bytes, 0, length, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+        String text = tail + new String(bytes, 0, length, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
         if (identity == null) {
             int at = text.indexOf(SENDER);
             int end = at < 0 ? -1 : text.indexOf('\r', at + SENDER.length());
             if (end >= 0) {
                 identity = text.substring(at + SENDER.length(), end).strip();
-                fresh = identity;
+                unreportedIdentity = identity;
             }
         }
         if (!snapshot && text.contains(SNAPSHOT)) {
             snapshot = true;
-            begun = true;
+            unreportedSnapshot = true;
         }
-        before = text.substring(Math.max(0, text.length() - KEPT));
+        tail = text.substring(Math.max(0, text.length() - OVERLAP));
     }
 
     /// Returns the sender's hexadecimal member ID if it was found since the last call, otherwise null.
     @Nullable
     String newIdentity() {
-        String found = fresh;
-        fresh = null;
+        String found = unreportedIdentity;
+        unreportedIdentity = null;
         return found;
     }
 
     /// Returns whether a snapshot has started since the last call.
-    boolean snapshotBegun() {
-        boolean just = begun;
-        begun = false;
-        return just;
+    boolean snapshotStarted() {
+        boolean started = unreportedSnapshot;
+        unreportedSnapshot = false;
+        return started;
     }
 
     /// Returns whether a snapshot request has been seen on this connection.

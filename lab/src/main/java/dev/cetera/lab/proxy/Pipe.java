@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /// current link conditions. A delay therefore costs no throughput, and a stalled link fills up and then applies
 /// backpressure to the sender, as kernel buffers would.
 final class Pipe {
-    private static final int PIECE = 16 << 10;
+    private static final int CHUNK_BYTES = 16 << 10;
 
     /// The queue capacity, which limits the bytes in flight to 4 MiB.
-    private static final int PIECES = 256;
+    private static final int MAX_CHUNKS = 256;
 
     /// The direction of a pipe. Requests flow from the side that opened the connection.
     enum Direction {
@@ -32,7 +32,7 @@ final class Pipe {
     private final Socket source;
     private final Socket sink;
     private final Direction direction;
-    private final BlockingQueue<Piece> underWay = new ArrayBlockingQueue<>(PIECES);
+    private final BlockingQueue<Piece> queue = new ArrayBlockingQueue<>(MAX_CHUNKS);
     private final Thread reader;
     private final Thread writer;
     private volatile boolean ended;
@@ -83,28 +83,28 @@ final class Pipe {
     private void read() {
         try {
             var in = source.getInputStream();
-            byte[] buffer = new byte[PIECE];
+            byte[] buffer = new byte[CHUNK_BYTES];
             for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
                 if (sniffs) {
                     sniff(buffer, n);
                 }
-                underWay.put(new Piece(Arrays.copyOf(buffer, n), due()));
+                queue.put(new Piece(Arrays.copyOf(buffer, n), due()));
             }
-            underWay.put(new Piece(null, due()));
-        } catch (IOException brokenOff) {
+            queue.put(new Piece(null, due()));
+        } catch (IOException disconnected) {
             proxyConnection.reset();
-        } catch (InterruptedException lineEnded) {
+        } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }
 
     private void sniff(byte[] bytes, int length) {
-        peerRequestInspector.take(bytes, length);
+        peerRequestInspector.inspect(bytes, length);
         String identity = peerRequestInspector.newIdentity();
         if (identity != null) {
-            proxyConnection.isFrom(identity);
+            proxyConnection.identify(identity);
         }
-        if (peerRequestInspector.snapshotBegun()) {
+        if (peerRequestInspector.snapshotStarted()) {
             network.snapshotBegins(proxyConnection.to());
         }
     }
@@ -120,14 +120,14 @@ final class Pipe {
     private void write() {
         try {
             var out = sink.getOutputStream();
-            for (Piece piece = underWay.take(); ; piece = underWay.take()) {
+            for (Piece piece = queue.take(); ; piece = queue.take()) {
                 sleepUntil(piece.dueNanos());
                 Conditions now = network.awaitOpen(proxyConnection, this);
                 byte[] bytes = piece.bytes();
                 if (bytes == null) {
                     sink.shutdownOutput();
                     ended = true;
-                    proxyConnection.wayEnded();
+                    proxyConnection.pipeEnded();
                     return;
                 }
                 if (now.passage() == Conditions.LinkState.REFUSED || breaksSnapshot(now, bytes.length)) {
@@ -139,9 +139,9 @@ final class Pipe {
                     TimeUnit.NANOSECONDS.sleep(bytes.length * 1_000_000_000L / now.bytesPerSecond());
                 }
             }
-        } catch (IOException brokenOff) {
+        } catch (IOException disconnected) {
             proxyConnection.reset();
-        } catch (InterruptedException lineEnded) {
+        } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }

@@ -54,7 +54,7 @@ public final class Proxy implements AutoCloseable {
             var callee = new Socket(InetAddress.getLoopbackAddress(), port);
             callee.setTcpNoDelay(true);
             new ProxyConnection(network, from, to, caller, callee).begin();
-        } catch (IOException nobodyThere) {
+        } catch (IOException serverDown) {
             ProxyConnection.reset(caller);
         }
     }

@@ -12,8 +12,8 @@ final class ProxyConnection {
     private final Network network;
     private final Socket caller;
     private final Socket callee;
-    private final Pipe there;
-    private final Pipe back;
+    private final Pipe requestPipe;
+    private final Pipe responsePipe;
     private volatile boolean ended;
     private final String from;
     private final String to;
@@ -26,21 +26,21 @@ final class ProxyConnection {
         this.to = to;
         this.caller = caller;
         this.callee = callee;
-        this.there = new Pipe(network, this, caller, callee, Pipe.Direction.REQUESTS);
-        this.back = new Pipe(network, this, callee, caller, Pipe.Direction.RESPONSES);
+        this.requestPipe = new Pipe(network, this, caller, callee, Pipe.Direction.REQUESTS);
+        this.responsePipe = new Pipe(network, this, callee, caller, Pipe.Direction.RESPONSES);
     }
 
     void begin() {
         network.begun(this);
-        there.begin();
-        back.begin();
+        requestPipe.begin();
+        responsePipe.begin();
     }
 
     /// Returns the name of the endpoint that opened the connection, which is [Network#SOMEBODY] for an unidentified
     /// peer.
     String from() {
-        String said = identity;
-        return said == null ? from : network.nameOf(said);
+        String memberId = identity;
+        return memberId == null ? from : network.nameOf(memberId);
     }
 
     String to() {
@@ -52,8 +52,8 @@ final class ProxyConnection {
     }
 
     /// Records the caller's member ID, and resets the connection if that member's link is refused.
-    void isFrom(String said) {
-        identity = said;
+    void identify(String memberId) {
+        identity = memberId;
         if (refused()) {
             reset();
         }
@@ -69,16 +69,16 @@ final class ProxyConnection {
     }
 
     /// Called when a pipe has delivered its end of stream. Closes the connection once both pipes have.
-    void wayEnded() {
-        if (there.ended() && back.ended()) {
+    void pipeEnded() {
+        if (requestPipe.ended() && responsePipe.ended()) {
             end();
         }
     }
 
     /// Closes both sockets with a TCP reset.
     void reset() {
-        linger(caller);
-        linger(callee);
+        disableLinger(caller);
+        disableLinger(callee);
         end();
     }
 
@@ -87,17 +87,17 @@ final class ProxyConnection {
         close(caller);
         close(callee);
         network.ended(this);
-        there.interrupt();
-        back.interrupt();
+        requestPipe.interrupt();
+        responsePipe.interrupt();
     }
 
     static void reset(Socket socket) {
-        linger(socket);
+        disableLinger(socket);
         close(socket);
     }
 
     /// Sets `SO_LINGER` to zero, so that closing discards unsent data and sends a reset.
-    private static void linger(Socket socket) {
+    private static void disableLinger(Socket socket) {
         try {
             socket.setSoLinger(true, 0);
         } catch (SocketException closed) {
