@@ -19,7 +19,7 @@ import dev.cetera.version.Product;
 import java.io.IOException;
 import java.util.List;
 
-/// One run of the program.
+/// A single invocation of the CLI: parses the command line, runs the command and reports errors.
 public final class Ctl {
     private final Terminal terminal;
     private final Program program;
@@ -29,7 +29,7 @@ public final class Ctl {
         this.program = Program.of(terminal.environment());
     }
 
-    /// Does what the line says, and returns the exit code.
+    /// Runs the command line and returns the exit code.
     public int run(List<String> arguments) {
         try {
             return runUnflushed(arguments);
@@ -79,7 +79,7 @@ public final class Ctl {
         return act(action, line, arguments);
     }
 
-    /// etcdctl responds to an unknown subcommand with the group's help alone.
+    /// Suggests similar names for an unknown subcommand. etcdctl prints only the group's help.
     private void suggestSubcommand(CommandLine<Session> line) {
         var similar = line.words().isEmpty()
                 ? List.<String>of()
@@ -122,11 +122,11 @@ public final class Ctl {
         return CommandException.badArguments(message.substring(0, message.length() - 1));
     }
 
-    /// Scripts look for the error in the last line; what may be the reason stands before it.
+    /// Prints the connection diagnosis and then the error, because scripts look for the error in the last line.
     private int explained(CommandException failure, Session session) throws InterruptedException {
         if (!failure.isTold()) {
             var troubles = session.troubles(failure);
-            // The error is the last thing that the program does, as callers that react to it expect.
+            // Close the session first: callers that react to the error expect it to be the program's last action.
             session.close();
             troubles.forEach(terminal.err()::println);
         }
@@ -152,7 +152,7 @@ public final class Ctl {
         return ExitCode.SUCCESS.code();
     }
 
-    /// The error, the page of the command that it is about, and the error again: what etcdctl prints.
+    /// Prints the error, the command's help, and the error again, as etcdctl does.
     private int badUsage(List<String> arguments, UsageException error) {
         terminal.err().println("Error: " + error.getMessage());
         page(CommandLine.named(program.root(), arguments), Help.Trigger.WHEN_ASKED_FOR);

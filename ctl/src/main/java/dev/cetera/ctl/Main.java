@@ -19,9 +19,9 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 
-/// The program.
+/// The entry point of `ceteractl`.
 public final class Main {
-    /// Kept, since a logger that nobody holds forgets its level.
+    /// A strong reference, because a logger that is garbage collected loses its level.
     private static final Logger LIBRARIES = Logger.getLogger("io.grpc");
 
     private static final int BUFFER_BYTES = 1 << 16;
@@ -33,7 +33,7 @@ public final class Main {
         return Optional.ofNullable(System.console()).filter(Console::isTerminal);
     }
 
-    /// As the terminal's own driver has it, which Java does not tell.
+    /// Returns the terminal width from `stty`, because Java has no API for it.
     private static int width() {
         try {
             var asked = new ProcessBuilder("stty", "size")
@@ -44,11 +44,11 @@ public final class Main {
             int columns = Integer.parseInt(size.substring(size.indexOf(' ') + 1));
             return columns > 0 ? columns : USUAL_WIDTH;
         } catch (IOException | NumberFormatException e) {
-            return USUAL_WIDTH; // no such program, or no such terminal: the bar may be too short or too long
+            return USUAL_WIDTH; // no stty or no terminal; the progress bar may have the wrong width
         }
     }
 
-    /// By the terminal's own driver too: Java does it only where the output is a terminal as well.
+    /// Sets terminal echo with `stty`. Java's console can do so only if standard output is also a terminal.
     private static void echo(Terminal.Echo wanted) {
         try {
             var _ = new ProcessBuilder("stty", wanted == Terminal.Echo.ON ? "echo" : "-echo")
@@ -58,19 +58,20 @@ public final class Main {
                     .start()
                     .waitFor();
         } catch (IOException e) {
-            return; // no such program: the password can still be typed, for all to see
+            return; // no stty; the password can still be typed, but is echoed
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /// Java puts U+FFFD for what is no UTF-8; keys and values are taken as they were typed.
+    /// Returns the arguments with their original bytes. Java replaces invalid UTF-8 with U+FFFD, which would
+    /// corrupt binary keys and values.
     private static List<String> typed(String[] arguments) {
         if (Stream.of(arguments).noneMatch(each -> each.contains("\ufffd"))) {
             return List.of(arguments);
         }
         try {
-            // A zero ends each, and those of the JVM come first.
+            // Arguments are NUL-terminated, and the JVM's own come first.
             var bytes = Files.readAllBytes(Path.of("/proc/self/cmdline"));
             var all = new String(bytes, StandardCharsets.ISO_8859_1).split("\0", -1);
             return Stream.of(all)
@@ -79,13 +80,13 @@ public final class Main {
                     .map(RawText::ofLatin1)
                     .toList();
         } catch (IOException e) {
-            return List.of(arguments); // this system has no such file
+            return List.of(arguments); // no procfs on this system
         }
     }
 
     public static void main(String[] arguments) {
         Signals.endProgram();
-        // What libraries have to say of a connection is for whoever asks for it; the commands tell what failed.
+        // Library logs appear only with --debug. The commands report failures themselves.
         if (!List.of(arguments).contains("--debug")) {
             LIBRARIES.setLevel(Level.OFF);
         }
@@ -96,8 +97,8 @@ public final class Main {
         var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
         var terminal = new Terminal(System.in, out, err, System.getenv(), Main::console, Main::echo, Main::width);
         int code = new Ctl(terminal).run(typed(arguments));
-        // Halt: what commands had to give back they have, and nothing else needs a tidy end. The JVM waits up to 300 ms
-        // for threads that are in native code, such as those that serve connections; they have ended.
+        // Halt, because the commands have released their resources and nothing else needs an orderly shutdown. The JVM
+        // waits up to 300 ms for threads in native code, such as network I/O threads, but those have already stopped.
         Runtime.getRuntime().halt(code);
     }
 }

@@ -51,7 +51,9 @@ final class TrainingRun {
 
     private TrainingRun() {}
 
-    /// @param arguments the directory of the certificates, and a member's addresses without and with mutual TLS
+    /// Runs the training commands.
+    ///
+    /// @param arguments the certificate directory, and a member's addresses without and with mutual TLS
     static void main(String[] arguments) {
         var endpoint = "--endpoints=" + arguments[1];
         for (var command : COMMANDS) {

@@ -12,8 +12,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Appends to the log of a backup directory, which it holds locked. A crash at any point leaves the log as of a commit,
-/// and the next writer continues there. After an exception it may only be closed. Confined to one thread.
+/// Appends to the log of a backup directory and holds the directory's lock. After a crash at any point, the log ends at
+/// a commit and the next writer resumes there. After an exception the writer may only be closed. Confined to one
+/// thread.
 public final class BackupWriter implements Closeable {
     /// A segment ends with the first commit that takes it to this size.
     private static final long SEGMENT_BYTES = 64 << 20;
@@ -127,7 +128,7 @@ public final class BackupWriter implements Closeable {
 
     /// Adds a change to the next revision.
     ///
-    /// @param row its value in the backend's key bucket
+    /// @param row the change's value in the backend's key bucket
     public void change(boolean delete, byte[] row) throws IOException {
         segment().change(delete, row);
     }

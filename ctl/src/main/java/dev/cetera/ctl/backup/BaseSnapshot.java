@@ -13,9 +13,9 @@ import java.time.Instant;
 ///
 /// @param time when both the snapshot and the log up to its revision were durable
 public record BaseSnapshot(Path path, int chain, long revision, Instant time) {
-    /// Checks the file's checksum, and that it has the revision of its name.
+    /// Verifies the file's checksum and that its revision matches the file name.
     ///
-    /// @throws CorruptionException if not
+    /// @throws CorruptionException if either check fails
     void check(Disk disk) throws IOException {
         long found = checkedRevision(disk, path);
         if (found != revision) {

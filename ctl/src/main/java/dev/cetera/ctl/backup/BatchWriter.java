@@ -6,11 +6,11 @@ import dev.cetera.bolt.WriteTx;
 import dev.cetera.schema.Bucket;
 import java.io.IOException;
 
-/// Changes a backend in transactions of bounded size. Closing drops what was not committed. Confined to one thread.
+/// Writes to a backend in transactions of bounded size. Closing rolls back uncommitted changes. Confined to one thread.
 final class BatchWriter implements AutoCloseable {
     private static final long BATCH_BYTES = 4 << 20;
 
-    /// What a change is assumed to hold in memory besides its value: its share of a modified page.
+    /// The estimated memory overhead per change: its share of a dirty page.
     private static final int CHANGE_BYTES = 1024;
 
     private final Bolt bolt;
@@ -45,7 +45,7 @@ final class BatchWriter implements AutoCloseable {
     private BucketWriter bucket(Bucket which) throws IOException {
         var bucket = tx.createBucket(which.bytes());
         if (which == Bucket.KEY) {
-            bucket.setFillPercent(0.9); // its keys only rise
+            bucket.setFillPercent(0.9); // keys are appended in ascending order
         }
         return bucket;
     }

@@ -46,7 +46,7 @@ public record Catalog(Path directory, List<Chain> chains) {
                 }
                 numbers.add(chain);
             } catch (NoSuchFileException | DateTimeParseException _) {
-                // Retention has just deleted it, or the name only resembles a snapshot's.
+                // Retention has just deleted the file, or the name has an invalid timestamp.
             }
         }
         var chains = new ArrayList<Chain>();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param snapshots by revision, then by time
 /// @param segments by revision
 public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, List<Segment> segments) {
-    /// Revisions that can all be restored, as far as file names and headers show.
+    /// A range of revisions that are restorable according to the file names and segment headers.
     public record Range(long firstRevision, long lastRevision, Instant firstTime, Instant lastTime, int snapshots) {}
 
     public Chain {
@@ -32,20 +32,20 @@ public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, Li
                 .findFirst();
     }
 
-    /// Returns the last revision that it should hold, whether or not the files are intact.
+    /// Returns the last revision that the chain should contain, whether or not its files are intact.
     long lastRevision() {
         return Math.max(
                 snapshots.isEmpty() ? 0 : snapshots.getLast().revision(),
                 segments.isEmpty() ? 0 : segments.getLast().lastRevision());
     }
 
-    /// Whether damage hides where the log ends.
+    /// Returns whether the end of the log is unknown because the last segment is damaged or missing.
     boolean hasUnknownEnd() {
         var last = segments.isEmpty() ? null : segments.getLast().header();
         return last == null || last.continued();
     }
 
-    /// Returns one range, or several if segments are damaged or missing.
+    /// Returns the restorable ranges: one, or several if segments are damaged or missing.
     public List<Range> ranges() {
         var ranges = new ArrayList<Range>();
         for (var snapshot : snapshots) {
@@ -78,7 +78,7 @@ public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, Li
         return new Range(snapshot.revision(), last, snapshot.time(), Instant.ofEpochMilli(lastMillis), 1);
     }
 
-    /// Returns the damage that shows without reading the records.
+    /// Returns the problems that are detectable without reading the records.
     public List<String> problems() {
         var problems = new ArrayList<String>();
         for (var segment : neededSegments()) {
@@ -121,9 +121,9 @@ public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, Li
         return last != null && last.continued();
     }
 
-    /// Reports the log that follows revision `after`, until it ends or the visitor stops.
+    /// Passes the records after revision `after` to the visitor, until the log ends or the visitor stops.
     ///
-    /// @throws DamagedLogException if damage comes first
+    /// @throws DamagedLogException if a damaged or missing segment is reached first
     public void read(Disk disk, long after, LogVisitor visitor) throws IOException {
         long reached = after;
         for (var segment : segmentsAfter(after)) {
@@ -140,7 +140,7 @@ public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, Li
         }
     }
 
-    /// Returns the segments from the one that holds the revision after `revision`.
+    /// Returns the segments starting with the one that contains the revision after `revision`.
     List<Segment> segmentsAfter(long revision) {
         int first = 0;
         while (first + 1 < segments.size() && segments.get(first + 1).baseRevision() <= revision) {

@@ -6,7 +6,9 @@ public final class DamagedLogException extends BackupException {
 
     private final long lastGoodRevision;
 
-    /// @param problem names the file
+    /// Creates the exception.
+    ///
+    /// @param problem a description that names the file
     DamagedLogException(String problem, long lastGoodRevision) {
         super(problem + "; the last good revision is " + lastGoodRevision);
         this.lastGoodRevision = lastGoodRevision;

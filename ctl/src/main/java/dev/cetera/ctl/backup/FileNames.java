@@ -6,13 +6,14 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// The names in a backup directory. They sort by chain, and then by revision. Other names are never touched.
+/// The file names in a backup directory. They sort by chain, then by revision. Files with other names are never
+/// touched.
 final class FileNames {
     static final String LOCK = "backup.lock";
     static final String SEGMENT_IN_PROGRESS = "backup-segment.part";
     static final String SNAPSHOT_IN_PROGRESS = "backup-snapshot.part";
 
-    /// Chain and revision; only snapshots have the third group, their time. Revisions stay below 2^62.
+    /// Captures the chain, the revision and, for snapshots only, the time. Revisions stay below 2^62.
     static final Pattern PATTERN = Pattern.compile("(\\d{8})-([0-3]\\d{18})(?:\\.log|-(\\d{8}T\\d{6}\\.\\d{3}Z)\\.db)");
 
     static final DateTimeFormatter TIME =

@@ -11,15 +11,17 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 
-/// The rows of the key bucket that a snapshot and the log after it give, and which of them are live at a revision. Rows
-/// are streamed from the files on each scan, and the index is off the heap. Confined to one thread.
+/// The rows of the key bucket, reconstructed from a snapshot and the log after it, with an index of the rows that are
+/// live at a revision. Each scan streams the rows from the files, and the index is off-heap. Confined to one thread.
 final class History implements Closeable {
     /// Receives rows in revision order.
     interface Rows {
         void accept(Row row) throws IOException;
     }
 
-    /// @param number counts the rows of a scan from 1
+    /// A row of the key bucket.
+    ///
+    /// @param number the row's position in a scan, starting at 1
     record Row(long number, byte[] revisionKey, byte[] value) {
         long revision() {
             return Revision.mainOf(revisionKey);
@@ -42,7 +44,9 @@ final class History implements Closeable {
     private long liveKeys;
     private long scanned;
 
-    /// @param base a snapshot that has passed its check
+    /// Creates the history that starts at a snapshot.
+    ///
+    /// @param base a snapshot that has been verified
     History(Disk disk, Chain chain, BaseSnapshot base, Path scratch) {
         this.disk = disk;
         this.chain = chain;
@@ -50,7 +54,7 @@ final class History implements Closeable {
         this.newest = new ScratchTable(scratch);
     }
 
-    /// Makes [#isLive] refer to a revision, which must not be below that of an earlier call.
+    /// Advances the index behind [#isLive] to `revision`, which must not decrease between calls.
     void advanceTo(long revision) throws IOException {
         scan(revision, row -> {
             if (row.number <= indexedRows) {
@@ -76,9 +80,9 @@ final class History implements Closeable {
         return liveKeys > 0;
     }
 
-    /// Reports all rows up to a revision, which must not be below the snapshot's.
+    /// Passes all rows up to revision `upTo`, which must not be below the snapshot's, to `rows`.
     ///
-    /// @throws DamagedLogException if the log does not reach it
+    /// @throws DamagedLogException if the log does not reach that revision
     void scan(long upTo, Rows rows) throws IOException {
         scanned = 0;
         try (var tx = Bolt.view(disk, base.path())) {

@@ -9,11 +9,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/// A snapshot that is being downloaded into a backup directory. It gets its name only when it is complete, checked and
-/// durable; closing before that deletes it. One may exist at a time, while a [BackupWriter] holds the directory.
-/// Confined to one thread.
+/// A snapshot that is being downloaded into a backup directory. The file gets its final name only when it is complete,
+/// verified and durable; closing before that deletes it. At most one may exist at a time, and only while a
+/// [BackupWriter] holds the directory's lock. Confined to one thread.
 public final class IncomingSnapshot implements Closeable {
-    /// Syncing as it grows keeps one long sync from delaying the commits of the log.
+    /// The number of bytes between syncs. Incremental syncs avoid one long sync that would delay log commits.
     private static final long SYNC_BYTES = 8 << 20;
 
     private final Disk disk;
@@ -41,7 +41,7 @@ public final class IncomingSnapshot implements Closeable {
         }
     }
 
-    /// Makes it durable, checks it, and returns its revision.
+    /// Syncs and verifies the snapshot, and returns its revision.
     public long finish() throws IOException {
         file.sync();
         revision = BaseSnapshot.checkedRevision(disk, temporary);

@@ -3,16 +3,16 @@ package dev.cetera.ctl.backup;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The end of a log, with what a recorder needs to recognize the same history when it resumes. Immutable.
+/// The end of a log, with the data that a resuming recorder needs to recognize the same history. Immutable.
 ///
-/// @param revision the last whole revision
+/// @param revision the last complete revision
 /// @param liveKeys the number of keys at that revision
-/// @param digest of that revision's changes; null if they were not received
+/// @param digest the digest of that revision's changes; null if they were not received
 /// @param completeMillis the latest time at which the cluster is known to have had no later revision
 /// @param highestRevision the highest revision that any cluster has reported to this backup directory
 public record Position(
         long revision, long liveKeys, @Nullable Digest digest, long completeMillis, long highestRevision) {
-    /// Checksums of the changes of one revision: of all of them, and of the puts alone.
+    /// Two checksums of one revision: over all its changes, and over its puts only.
     public record Digest(int all, int puts) {
         /// Whether `replayed` has the same changes. It may lack the deletes, which etcd before 3.4.34 and 3.5.16 drops
         /// when it compacts at their revision.
@@ -33,7 +33,7 @@ public record Position(
             }
         }
 
-        /// Returns the digest, and starts the next.
+        /// Returns the digest and resets the digester.
         public Digest finish() {
             var digest = new Digest((int) all.getValue(), (int) puts.getValue());
             all.reset();

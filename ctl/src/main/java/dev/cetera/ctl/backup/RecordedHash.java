@@ -3,5 +3,6 @@ package dev.cetera.ctl.backup;
 /// A member's response to `HashKV`. Immutable.
 ///
 /// @param revision the revision up to which the member hashed
-/// @param compactRevision the member's compaction revision then, on which the hash depends; not positive for none
+/// @param compactRevision the member's compaction revision at that time, on which the hash depends; zero or negative if
+///     it had not compacted
 public record RecordedHash(long revision, long compactRevision, int hash) {}

@@ -2,7 +2,8 @@ package dev.cetera.ctl.backup;
 
 /// The constants of the blocks and records in a log segment.
 final class Records {
-    /// Compressed length, raw length, last whole revision, checksum of the data, checksum of these.
+    /// A block header holds the compressed length, raw length, last complete revision, data checksum and header
+    /// checksum.
     static final int BLOCK_HEADER_BYTES = 24;
 
     /// A block ends with the first record that takes it to this raw size.
@@ -11,7 +12,7 @@ final class Records {
     /// The largest value that a backend stores.
     static final int MAX_ROW_BYTES = 256 << 20;
 
-    /// The limit for both lengths of a block.
+    /// The limit for a block's compressed and raw lengths.
     static final int MAX_BLOCK_BYTES = MAX_ROW_BYTES + 2 * BLOCK_BYTES;
 
     static final byte PUT = 1;

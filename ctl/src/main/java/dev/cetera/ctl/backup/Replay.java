@@ -23,16 +23,16 @@ public final class Replay {
     /// A lease's TTL is looked up after its first put was received, so its record can follow the restored revision.
     private static final long LEASE_LOOKAHEAD_MILLIS = 60_000;
 
-    /// How to restore.
+    /// The options of a restore.
     ///
     /// @param keepHistory whether to keep superseded rows; otherwise the backend is compacted at its revision
-    /// @param unknownTtlSeconds the TTL for a lease whose own was not recorded
+    /// @param unknownTtlSeconds the TTL for leases whose TTL was not recorded
     public record Options(boolean keepHistory, long unknownTtlSeconds) {}
 
-    /// What was restored.
+    /// The result of a restore.
     ///
-    /// @param addedLeases leases granted after the snapshot
-    /// @param unknownTtls those among them whose TTL was not recorded
+    /// @param addedLeases the number of leases granted after the snapshot
+    /// @param unknownTtls the number of added leases whose TTL was not recorded
     /// @param fingerprint differs between restores that produce different contents
     public record Result(BaseSnapshot base, long keys, long addedLeases, long unknownTtls, String fingerprint) {}
 
@@ -52,10 +52,10 @@ public final class Replay {
         this.options = options;
     }
 
-    /// Writes the backend to `file`, which must not exist. After an exception the caller deletes it.
+    /// Writes the backend to `file`, which must not exist. The caller must delete the file after an exception.
     ///
-    /// @param warnings receives the damage of snapshots that were passed over for an older one
-    /// @throws BackupException if damage keeps the revision from being restored
+    /// @param warnings receives a message for each damaged snapshot that is skipped in favor of an older one
+    /// @throws BackupException if damage prevents restoring the revision
     public static Result to(Disk disk, RestorePoint point, Path file, Options options, Consumer<String> warnings)
             throws IOException {
         var base = intactBase(disk, point, warnings);
@@ -110,7 +110,7 @@ public final class Replay {
         } else if (!kept && !logged) {
             backend.delete(Bucket.KEY, row.revisionKey());
         }
-        // An empty row holds the revision of an earlier restore, and is no key.
+        // An empty row is not a key. It only records the revision of an earlier restore.
         if (!live || row.value().length == 0) {
             return;
         }
@@ -134,7 +134,7 @@ public final class Replay {
         unknownTtls += recordedTtl > 0 ? 0 : 1;
     }
 
-    /// A checkpoint in the snapshot would shorten a lease that was renewed afterwards.
+    /// Clears the snapshot's lease checkpoints, which would shorten leases that were renewed later.
     private void clearLeaseCheckpoints(BatchWriter backend) throws IOException {
         try (var tx = Bolt.view(disk, base.path())) {
             var leases = tx.bucket(Bucket.LEASE.bytes());

@@ -10,20 +10,21 @@ import org.jspecify.annotations.Nullable;
 
 /// A revision of a chain to restore. Immutable.
 ///
-/// @param bases the snapshots that it can be replayed from, best first
-/// @param completeAt for a point chosen by time: changes made after this instant may be missing; null if none is
+/// @param bases the snapshots that it can be replayed from, newest first
+/// @param completeAt for a point chosen by time, the instant after which changes may be missing; null if none can be
+///     missing
 public record RestorePoint(
         Chain chain,
         long revision,
         List<BaseSnapshot> bases,
         @Nullable Instant completeAt) {
-    /// A time is refused if the changes of a longer period before it may be missing.
+    /// The longest period before the requested time from which changes may be missing. Beyond it, the time is rejected.
     private static final Duration MAX_UNCERTAINTY = Duration.ofSeconds(10);
 
-    /// Finds the chain that has a revision.
+    /// Finds the chain that contains a revision.
     ///
-    /// @param chains those to choose from, each with a snapshot
-    /// @throws BackupException unless exactly one of them has the revision
+    /// @param chains the candidates, each with a snapshot
+    /// @throws BackupException unless exactly one of them contains the revision
     public static RestorePoint atRevision(List<Chain> chains, long revision) throws BackupException {
         var begun = chains.stream()
                 .filter(chain -> chain.snapshots().getFirst().revision() <= revision)
@@ -31,7 +32,7 @@ public record RestorePoint(
         var holding =
                 begun.stream().filter(chain -> revision <= chain.lastRevision()).toList();
         if (holding.isEmpty()) {
-            // Reading such a chain names the damage and the last good revision.
+            // Pick a chain with an unknown end, so that reading it reports the damage and the last good revision.
             holding = begun.stream().filter(Chain::hasUnknownEnd).limit(1).toList();
         }
         if (holding.isEmpty()) {
@@ -48,10 +49,10 @@ public record RestorePoint(
         return new RestorePoint(chain, revision, bases, null);
     }
 
-    /// Finds the last revision that the recorder had received at `time`. It never has a change made after that time.
+    /// Finds the last revision that the recorder had received at `time`. The result never includes a later change.
     ///
-    /// @param chains those to choose from, each with a snapshot
-    /// @throws BackupException if the recorder was not following the cluster then
+    /// @param chains the candidates, each with a snapshot
+    /// @throws BackupException if the recorder was not following the cluster at that time
     public static RestorePoint atTime(Disk disk, List<Chain> chains, Instant time) throws IOException {
         for (var chain : chains.reversed()) {
             var bases = chain.snapshots().reversed().stream()

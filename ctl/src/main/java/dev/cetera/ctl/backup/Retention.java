@@ -9,17 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Deletes the files that no restore to a moment after a cutoff needs.
+/// Deletes the files that are not needed to restore to any time after a cutoff.
 ///
-/// The newest intact snapshot taken by the cutoff stays, with everything after it. So a backup that has stopped never
-/// expires, and a lost cluster's chain stays until the next chain has covered the whole period. Stateless; the caller
-/// holds the directory's lock.
+/// The newest intact snapshot taken by the cutoff is kept, with everything after it. As a result, a stopped backup
+/// never expires, and a lost cluster's chain is kept until the next chain covers the whole retention period. Stateless;
+/// the caller holds the directory's lock.
 public final class Retention {
     private Retention() {}
 
-    /// Returns the number of deleted files.
+    /// Deletes the expired files and returns their number.
     ///
-    /// @param warnings receives the damage of snapshots that therefore cannot replace older files
+    /// @param warnings receives a message for each damaged snapshot, which cannot supersede older files
     public static int apply(Disk disk, Path directory, Instant cutoff, Consumer<String> warnings) throws IOException {
         var catalog = Catalog.read(disk, directory);
         // Stops at the first recent snapshot, in case the clock was set back after it.
@@ -41,7 +41,7 @@ public final class Retention {
                 warnings.accept(e.getMessage() + "; keeping the files before it");
                 continue;
             }
-            // Snapshots go first, so that a crash leaves none without its log.
+            // Delete snapshots first, so that a crash leaves no snapshot without its log.
             delete(disk, directory, snapshots);
             delete(disk, directory, segments);
             return snapshots.size() + segments.size();

@@ -15,9 +15,9 @@ import java.security.MessageDigest;
 
 /// A map from byte strings to non-zero numbers in a mapped, unlinked file, so that the heap does not grow with the
 /// number of keys. It uses linear probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
-@SuppressWarnings("MustBeClosedChecker") // grow and close end the arena
+@SuppressWarnings("MustBeClosedChecker") // the arena is closed by grow and close
 final class ScratchTable implements Closeable {
-    /// The two halves of the digest, and the value; 0 marks a free slot.
+    /// A slot holds the two halves of the digest and the value. A value of 0 marks a free slot.
     private static final int SLOT_LONGS = 3;
 
     private static final long INITIAL_SLOTS = 1 << 10;
@@ -96,7 +96,7 @@ final class ScratchTable implements Closeable {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            // A full disk must fail here, and not as a fault in a store to a sparse mapping.
+            // Preallocate, so that a full disk fails here instead of faulting on a write to a sparse mapping.
             var zeros = ByteBuffer.allocate(1 << 16);
             for (long written = 0; written < bytes; ) {
                 written += file.write(zeros.clear());

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// A log file, as of the moment when its header was read. Immutable.
+/// A log segment file, as of the time its header was read. Immutable.
 ///
-/// @param baseRevision the revision before its first
-/// @param header null if it is damaged
-/// @param problem the damage that shows without reading the records; null for none
+/// @param baseRevision the revision before the segment's first
+/// @param header null if the header is damaged
+/// @param problem damage that is detectable without reading the records; null if there is none
 public record Segment(
         Path path,
         long baseRevision,
@@ -36,12 +36,12 @@ public record Segment(
         return "truncated to " + size + " of " + header.length() + " bytes";
     }
 
-    /// Returns the last revision that it should hold, or the base revision if that is unknown.
+    /// Returns the last revision according to the header, or the base revision if the header is damaged.
     long lastRevision() {
         return header == null ? baseRevision : header.end().revision();
     }
 
-    /// Reports the records that follow revision `after`; returns false if the visitor stopped the reading.
+    /// Passes the records after revision `after` to the visitor. Returns false if the visitor stopped early.
     boolean read(Disk disk, long after, LogVisitor visitor) throws IOException {
         if (header == null) {
             throw new DamagedLogException(String.valueOf(problem), Math.max(after, baseRevision));

@@ -64,6 +64,8 @@ public record SegmentHeader(
                 .putInt((continued ? CONTINUED : 0) | (digest == null ? 0 : HAS_DIGEST)));
     }
 
+    /// Reads a segment's header.
+    ///
     /// @throws CorruptionException if the header is damaged
     /// @throws BackupException if it has another format version
     static SegmentHeader read(DiskFile file) throws IOException {
@@ -119,7 +121,7 @@ public record SegmentHeader(
         return section.putInt(checksum(section.slice(0, section.position()))).flip();
     }
 
-    /// Reads bytes that end with their checksum; returns null if it is wrong or the file is too short.
+    /// Reads a section that ends with its checksum. Returns null if the checksum is wrong or the file is too short.
     static @Nullable ByteBuffer section(DiskFile file, long offset, int length) throws IOException {
         var bytes = ByteBuffer.allocate(length);
         int body = length - Integer.BYTES;

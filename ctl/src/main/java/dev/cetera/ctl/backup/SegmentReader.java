@@ -13,20 +13,22 @@ import java.nio.ByteBuffer;
 import java.util.zip.InflaterInputStream;
 import java.util.zip.ZipException;
 
-/// Reads the committed records of one log segment, one block at a time, and checks their checksums and that revisions
-/// are consecutive and whole. Confined to one thread, and used once.
+/// Reads the committed records of one log segment, one block at a time. Verifies the checksums, and that revisions are
+/// consecutive and complete. Single-use, and confined to one thread.
 final class SegmentReader {
     private final DiskFile file;
     private final SegmentHeader header;
     private final long after;
     private final LogVisitor visitor;
     private long offset = SegmentHeader.BYTES;
-    /// The last whole revision.
+    /// The last complete revision.
     private long revision;
-    /// The number of changes read of the next one.
+    /// The number of changes read so far in the next revision.
     private int sub;
 
-    /// @param after revisions up to this one are not reported, and blocks that hold only those are not read
+    /// Creates a reader.
+    ///
+    /// @param after revisions up to this one are not visited, and blocks that contain no later revision are skipped
     SegmentReader(DiskFile file, SegmentHeader header, long after, LogVisitor visitor) {
         this.file = file;
         this.header = header;
@@ -35,7 +37,7 @@ final class SegmentReader {
         this.revision = header.baseRevision();
     }
 
-    /// Returns false if the visitor stopped the reading.
+    /// Reads the segment. Returns false if the visitor stopped early.
     boolean read() throws IOException {
         while (offset < header.length()) {
             if (Thread.currentThread().isInterrupted()) {

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
 
-/// Appends records to one log segment in compressed blocks. Readers see only what [#commit] has covered, so a revision
-/// may span any number of blocks while memory holds one. After an exception it may only be closed. Confined to one
+/// Appends records to one log segment in compressed blocks. Readers see only committed records, so a revision may span
+/// any number of blocks while only one is in memory. After an exception the writer may only be closed. Confined to one
 /// thread.
 final class SegmentWriter implements Closeable {
     private static final int LONGEST_FIXED_RECORD = 25;

@@ -51,7 +51,7 @@ public final class Verification {
 
     /// Verifies a chain.
     ///
-    /// @param chain one that has a snapshot
+    /// @param chain a chain with at least one snapshot
     /// @param scratch a directory for temporary files
     public static Result of(Disk disk, Chain chain, Path scratch) throws IOException {
         return new Verification(disk, chain, scratch).run();
@@ -131,14 +131,15 @@ public final class Verification {
                 compare(hash, history, base, compacted);
             }
         } catch (DamagedLogException | CorruptionException e) {
-            if (problems.isEmpty()) { // otherwise reading the log has reported it
+            if (problems.isEmpty()) { // otherwise readLog has already reported it
                 problems.add(e.getMessage());
             }
         }
     }
 
-    /// Skips a hash that covers rows which the snapshot had already lost to a compaction, and one of a compacted store
-    /// without keys, which differs between releases and with the progress of the compaction.
+    /// Compares a recorded hash with that of the replay. Skips hashes that cover rows already compacted in the
+    /// snapshot. Also skips hashes of a compacted store without keys, which vary with the release and the progress
+    /// of the compaction.
     private void compare(RecordedHash hash, History history, BaseSnapshot base, long baseCompacted) throws IOException {
         long compacted = Math.max(0, hash.compactRevision());
         if (compacted < baseCompacted) {

@@ -22,10 +22,10 @@ public final class LatencySamples {
         errors.merge(why, 1, Integer::sum);
     }
 
-    /// What they come to. Those that failed count for nothing but themselves.
+    /// Statistics of the successful requests. Failed requests are counted only in `errors`.
     ///
-    /// @param perSecond requests
-    /// @param slowest in seconds
+    /// @param perSecond the throughput, in requests per second
+    /// @param slowest the highest latency, in seconds
     /// @param deviation the standard deviation, in seconds
     public record Summary(double perSecond, double slowest, double deviation, Map<String, Integer> errors) {
         public Summary {
@@ -33,9 +33,9 @@ public final class LatencySamples {
         }
     }
 
-    /// What all of them come to.
+    /// Summarizes all samples.
     ///
-    /// @param overNanos how long requests were made for
+    /// @param overNanos the duration of the run
     public synchronized Summary summary(long overNanos) {
         double slowest = nanos.stream().mapToLong(Long::longValue).max().orElse(0) / 1e9;
         double mean = nanos.stream().mapToLong(Long::longValue).average().orElse(0) / 1e9;

@@ -14,15 +14,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// @param clients the number of concurrent clients
 /// @param keyBytes the length of a key, excluding its prefix
 public record LoadGenerator(int clients, ByteString prefix, int keyBytes, LatencySamples samples, Put put) {
-    /// Writes one key. Any thread.
+    /// Writes one key. Called from any thread.
     public interface Put {
-        /// Waits until it is written.
+        /// Blocks until the key is written.
         ///
-        /// @throws RuntimeException if it fails; the message tells why
+        /// @throws RuntimeException if the write fails; the message gives the reason
         void put(ByteString key);
     }
 
-    /// Writes as fast as `rateLimiter` says, until it ends.
+    /// Writes at the rate of `rateLimiter` until its run ends.
     public void atPace(RateLimiter rateLimiter) throws InterruptedException {
         run(() -> {
             for (var due = rateLimiter.next(System.nanoTime());
@@ -37,9 +37,9 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
         });
     }
 
-    /// Writes so many keys as fast as it goes.
+    /// Writes `count` keys as fast as possible.
     ///
-    /// @param each told of every one
+    /// @param each called after every write
     public void all(int count, Runnable each) throws InterruptedException {
         var left = new AtomicInteger(count);
         run(() -> {
@@ -81,14 +81,14 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
         }
     }
 
-    /// A random number as a varint, filled up with zeros.
+    /// Returns the prefix followed by a random varint, padded with zeros.
     private ByteString key() {
         var key = new byte[keyBytes];
         try {
             CodedOutputStream.newInstance(key)
                     .writeSInt64NoTag(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE));
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // it has room
+            throw new UncheckedIOException(e); // unreachable: the buffer is large enough
         }
         return prefix.concat(ByteString.copyFrom(key));
     }

@@ -19,7 +19,7 @@ public enum LoadProfile {
         this.clients = clients;
     }
 
-    /// By the name that `--load` takes.
+    /// Returns the profile for a value of `--load`.
     public static Optional<LoadProfile> named(String name) {
         return switch (name) {
             case "s", "small" -> Optional.of(SMALL);
@@ -30,17 +30,17 @@ public enum LoadProfile {
         };
     }
 
-    /// Aimed at when speed is checked.
+    /// Returns the target throughput of `check perf`.
     public int writesPerSecond() {
         return writesPerSecond;
     }
 
-    /// Written when room is checked.
+    /// Returns the number of key-value pairs that `check datascale` writes.
     public int pairs() {
         return pairs;
     }
 
-    /// That write at the same time.
+    /// Returns the number of concurrent clients.
     public int clients() {
         return clients;
     }

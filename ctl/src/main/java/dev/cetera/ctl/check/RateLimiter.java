@@ -13,8 +13,10 @@ public final class RateLimiter {
     @GuardedBy("this")
     private long dueNanos;
 
-    /// @param backlog writes that may be made up for
-    /// @param nowNanos when it begins
+    /// Creates a limiter for a run of `forNanos`.
+    ///
+    /// @param backlog the maximum number of missed writes to catch up on
+    /// @param nowNanos the start of the run
     public RateLimiter(int perSecond, int backlog, long nowNanos, long forNanos) {
         this.intervalNanos = 1_000_000_000L / perSecond;
         this.backlogNanos = backlog * intervalNanos;
@@ -22,7 +24,7 @@ public final class RateLimiter {
         this.dueNanos = nowNanos - intervalNanos;
     }
 
-    /// The time of the next write, past or future; empty when there is none any more.
+    /// Returns when the next write is due, which may be in the past, or empty if the run is over.
     synchronized OptionalLong next(long nowNanos) {
         dueNanos = Math.max(dueNanos + intervalNanos, nowNanos - backlogNanos);
         return dueNanos < endNanos ? OptionalLong.of(dueNanos) : OptionalLong.empty();

@@ -27,11 +27,11 @@ import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
 import java.util.List;
 
-/// All commands.
+/// The command tree of `ceteractl`.
 public final class Commands {
     public static final String PROGRAM = "ceteractl";
 
-    /// Shows the page of the command that its words name; who runs commands does that.
+    /// The `help` command. Its action is empty because `Ctl` prints the help itself.
     public static final Command<Session> HELP =
             Command.of("help [command] ", "Shows help for a command", session -> {});
 

@@ -6,7 +6,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.util.List;
 
-/// Scripts with which shells complete command lines.
+/// The `completion` command, which prints shell completion scripts.
 final class CompletionCommand {
     static final Command<Session> COMPLETION = Command.<Session>group(
             "completion <bash|zsh|fish>",

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// The `console` command, which serves the web console until a signal arrives.
 final class ConsoleCommand {
-    /// Fixed, so that bookmarks outlive the process.
+    /// A fixed default, so that bookmarks stay valid across restarts.
     private static final int DEFAULT_PORT = 2390;
 
     static final Command<Session> CONSOLE = Command.of(
@@ -33,7 +33,7 @@ final class ConsoleCommand {
 
     private ConsoleCommand() {}
 
-    /// A class of its own, so that other commands do not load the console's classes.
+    /// A separate class, so that other commands do not load the console's classes.
     private static final class Launcher {
         private Launcher() {}
 

@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The program that an invocation stands for: `ceteractl`, or the newest release of `etcdctl` or `etcdutl` when a
-/// package's launcher was called by that name. All three share their actions. Immutable.
+/// The program that is being invoked: `ceteractl`, or the newest release of `etcdctl` or `etcdutl` when a package's
+/// launcher was called by that name. All three share their actions. Immutable.
 ///
 /// @param release the release whose output is the default
 public record Program(Command<Session> root, Version release) {
@@ -48,8 +48,8 @@ public record Program(Command<Session> root, Version release) {
         return Command.group(ETCDCTL, Commands.ROOT.summary(), GlobalFlags.withNewestOutput(), commands);
     }
 
-    /// Only commands on files. The required flags keep `defrag` from contacting a cluster and `migrate` from converting
-    /// v2 keys, which is what they do without those flags in `ceteractl`.
+    /// Returns the `etcdutl` command tree, which has only offline commands. The required flags keep `defrag` from
+    /// contacting a cluster and `migrate` from converting v2 keys, as they do in `ceteractl` without those flags.
     private static Command<Session> etcdutl() {
         var snapshot = Command.group(
                 "snapshot <subcommand>",

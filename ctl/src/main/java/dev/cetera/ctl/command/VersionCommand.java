@@ -3,7 +3,7 @@ package dev.cetera.ctl.command;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.session.Session;
 
-/// The version of etcdctl that this one is like.
+/// The `version` command, which prints the compatible etcdctl version.
 final class VersionCommand {
     static final Command<Session> COMMAND = Command.of(
             "version",

@@ -15,21 +15,23 @@ import java.util.Map;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 
-/// Reports active alarms. It reads them from a status where the release has them there, because listing alarms needs a
-/// quorum and adds an entry to the raft log. Stateless.
+/// Reports active alarms. It reads them from the status response if the release includes them, because listing alarms
+/// needs a quorum and adds an entry to the raft log. Stateless.
 final class AlarmChecks {
     private static final Pattern IN_STATUS =
             Pattern.compile("(?:memberID:\\s*(\\d{1,20})\\s+)?alarm:\\s*(NOSPACE|CORRUPT)");
 
-    /// What the finding of a NOSPACE alarm needs to know.
+    /// The details for a NOSPACE finding.
     ///
-    /// @param compacted not positive if there was no compaction, or if that is unknown
-    /// @param largestPrefixes from [PrefixSizes]; may be empty
+    /// @param compacted the compaction revision; zero or negative if there is none or it is unknown
+    /// @param largestPrefixes the summary from [PrefixSizes]; may be empty
     record Space(long revision, long compacted, String largestPrefixes) {}
 
     private AlarmChecks() {}
 
-    /// @param hashes by member ID
+    /// Reports the alarms of a live cluster.
+    ///
+    /// @param hashes the members' KV hashes, by member ID
     static void run(ClusterClient client, List<Sample> samples, Map<Long, KvHash> hashes, Findings findings) {
         var members = samples.stream().map(Sample::last).toList();
         var source = members.stream()

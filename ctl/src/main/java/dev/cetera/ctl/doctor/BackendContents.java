@@ -23,12 +23,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the doctor needs from a stopped member's backend, as of its consistent index. Immutable.
+/// The data that the doctor needs from a stopped member's backend, as of its consistent index. Immutable.
 ///
-/// @param compacted -1 if there was never a compaction
+/// @param compacted the compaction revision; -1 if there was never a compaction
 /// @param rows the contents of the member buckets
 /// @param authRevision 0 if none is stored
-/// @param rolesWithEmptyPermissions the roles that have a permission for no key at all
+/// @param rolesWithEmptyPermissions the roles that have a permission with an empty key range
 /// @param checkpointedLeases the number of leases that have a remaining TTL
 record BackendContents(
         Path file,

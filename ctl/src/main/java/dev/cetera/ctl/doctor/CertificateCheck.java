@@ -60,7 +60,7 @@ final class CertificateCheck {
         });
         var encryption = client.target().encryption();
         read(encryption.certificate()).forEach(each -> judge(Findings.CLUSTER, "--cert", each, now, findings));
-        // A bundle may keep an old CA beside its successor.
+        // Check only the CA that expires last, because a bundle may keep an old CA alongside its successor.
         read(encryption.authorities()).stream()
                 .max(Comparator.comparing(X509Certificate::getNotAfter))
                 .ifPresent(each -> judge(Findings.CLUSTER, "--cacert", each, now, findings));

@@ -55,7 +55,7 @@ final class ClusterClient implements AutoCloseable {
     /// @param failure why there is no state or no status; empty otherwise
     record Probe(String endpoint, @Nullable MemberState state, String failure) {}
 
-    /// A request that concerns one item.
+    /// Sends the request for one item of [#parallel].
     interface Request<T, R> {
         R send(T item) throws InterruptedException;
     }
@@ -68,7 +68,8 @@ final class ClusterClient implements AutoCloseable {
         this.loginFailure = loginFailure;
     }
 
-    /// Continues without credentials if logging in gets no result, because that needs a quorum.
+    /// Connects to the cluster. Authentication needs a quorum, so this continues without credentials unless they
+    /// are explicitly rejected.
     static ClusterClient connect(Target target, Duration timeout) throws CommandException {
         try {
             try {
@@ -97,7 +98,9 @@ final class ClusterClient implements AutoCloseable {
         return loginFailure;
     }
 
-    /// @throws RpcException if there is no response
+    /// Makes a unary call to one endpoint.
+    ///
+    /// @throws RpcException if the call fails
     <Q, A> A call(String endpoint, MethodDescriptor<Q, A> method, Q request) {
         return rpc.callAt(endpoint, method, request, timeout);
     }
@@ -141,7 +144,9 @@ final class ClusterClient implements AutoCloseable {
         return new Probe(endpoint, new MemberState(id, "", endpoint, status, metrics, members), failure);
     }
 
-    /// @throws IOException with the diagnosis, if the endpoint cannot be connected to
+    /// Requests an endpoint's status.
+    ///
+    /// @throws IOException with the diagnosis, if no connection can be established
     private StatusResponse status(String endpoint) throws IOException, InterruptedException {
         var method = MaintenanceGrpc.getStatusMethod();
         var request = StatusRequest.getDefaultInstance();
@@ -178,9 +183,8 @@ final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /// Probes the members again after a pause. While one has no leader, or no majority responds, that is repeated for
-    /// as
-    /// long as an election takes. A member that no longer responds is reported as unreachable and left out.
+    /// Probes the members again after a pause. Repeats for up to the duration of an election while any member has
+    /// no leader or no majority responds. A member that stops responding is reported as unreachable and omitted.
     List<Sample> sampleAgain(Members members, Findings findings) throws InterruptedException {
         var samples = members.reached().stream()
                 .map(member -> new Sample(member, member))
@@ -210,7 +214,8 @@ final class ClusterClient implements AutoCloseable {
         return samples;
     }
 
-    /// A minority that has just lost the others still names a leader.
+    /// Returns whether a majority responds and all responding members have a leader. The latter alone is not
+    /// enough, because a minority that has just lost quorum still reports a leader.
     private static boolean isSettled(List<Sample> samples, Members members) {
         var voters = members.listed().stream()
                 .filter(member -> !member.getIsLearner())

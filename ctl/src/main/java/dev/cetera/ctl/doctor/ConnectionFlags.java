@@ -4,8 +4,8 @@ import dev.cetera.ctl.line.Flags;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Repeats the connection flags of the doctor's command line in its remedies, so that they run as printed. Variables
-/// need no repetition. Passwords and tokens are left out. Stateless.
+/// Copies the doctor's connection flags into the commands of its remedies, so that they run as printed. Settings from
+/// environment variables need no copying. Passwords and tokens are omitted. Stateless.
 public final class ConnectionFlags {
     private static final String PROGRAM = "ceteractl ";
     private static final List<String> NAMES = List.of(
@@ -38,7 +38,7 @@ public final class ConnectionFlags {
                 added.append(" --").append(name).append('=').append(Remedies.quote(value));
             }
         }
-        // Behind the command, which scripts may match, and before a comment.
+        // Insert the flags after the command, which scripts may match, and before any shell comment.
         int comment = line.lastIndexOf("  # ");
         boolean hasComment = comment >= 0
                 && line.chars().limit(comment).filter(c -> c == '\'').count() % 2 == 0;

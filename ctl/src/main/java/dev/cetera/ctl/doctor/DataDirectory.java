@@ -21,7 +21,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 /// @param path the value of the member's `--data-dir`
 /// @param wal its WAL directory
 public record DataDirectory(Path path, Path wal) {
-    /// For a member without `--wal-dir`.
+    /// Returns the directories of a member that runs without `--wal-dir`.
     public static DataDirectory of(Path path) {
         return new DataDirectory(path, path.resolve("member/wal"));
     }
@@ -34,7 +34,7 @@ public record DataDirectory(Path path, Path wal) {
         return snap().resolve("db");
     }
 
-    /// Takes the backend's lock, for which a starting member waits. Files are opened only for reading.
+    /// Takes the backend's lock, which blocks a member from starting. Files are opened read-only.
     ///
     /// @throws CommandException if this is not a data directory, or it is in use
     Closeable lock() throws CommandException, IOException {
@@ -51,7 +51,7 @@ public record DataDirectory(Path path, Path wal) {
                     throw inUse();
                 }
             } catch (NonWritableChannelException _) {
-                // This platform locks only writable files, so the test of the WAL must do.
+                // This platform locks only writable files, so rely on the WAL check alone.
             }
             requireUnlockedWal();
             return file;
@@ -63,7 +63,7 @@ public record DataDirectory(Path path, Path wal) {
 
     private void requireDirectory(Path directory, String hint) throws CommandException, IOException {
         try {
-            // Unlike a test for existence, this reports a missing permission as such.
+            // Unlike an existence check, this distinguishes a permission error from a missing directory.
             var _ = Files.readAttributes(directory.resolve("."), BasicFileAttributes.class);
         } catch (AccessDeniedException e) {
             throw e;
@@ -73,7 +73,8 @@ public record DataDirectory(Path path, Path wal) {
         }
     }
 
-    /// A running member always locks its last segment, even while it replaces its backend.
+    /// Fails if the last WAL segment is locked. A running member always holds that lock, even while it replaces its
+    /// backend.
     private void requireUnlockedWal() throws CommandException, IOException {
         var segments = Disk.real().list(wal).stream()
                 .filter(name -> name.endsWith(".wal"))

@@ -16,8 +16,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Runs the checks of data directories: each one's own, the comparisons between them, and those of the replicated
-/// state, for which the most advanced directory stands. Stateless.
+/// Runs the offline checks: those of each data directory, the comparisons between directories, and those of the
+/// replicated state, which use the most advanced directory. Stateless.
 final class DirectoryChecks {
     private DirectoryChecks() {}
 
@@ -66,7 +66,9 @@ final class DirectoryChecks {
         }
     }
 
-    /// @throws IOException the failure itself, if it says nothing about the files' contents
+    /// Reports a directory as damaged.
+    ///
+    /// @throws IOException `failure` itself, if it is a file system error that does not indicate damage
     private static void damaged(DataDirectory directory, IOException failure, Findings findings) throws IOException {
         if (failure instanceof FileSystemException && !(failure instanceof NoSuchFileException)) {
             throw failure;
@@ -126,7 +128,8 @@ final class DirectoryChecks {
             if (!revisions.isEmpty()) {
                 ConsistencyChecks.revisionMismatch(index, revisions, findings);
             }
-            // Old releases change the auth revision without the index, so the log must end there too.
+            // Old releases change the auth revision without advancing the consistent index, so compare only members
+            // whose log also ends at that index.
             var settled = group.stream()
                     .filter(member -> member.log().lastIndex() == index)
                     .toList();

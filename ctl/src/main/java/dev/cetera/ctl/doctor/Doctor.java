@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
 public final class Doctor {
     private Doctor() {}
 
-    /// Examines the live cluster that a session's flags name.
+    /// Examines the live cluster that a session's flags specify.
     ///
-    /// @param target the release that the cluster is to change to; null to judge only its health
+    /// @param target the release to upgrade or downgrade to; null to check only the cluster's health
     /// @throws CommandException if no endpoint responds, or the credentials are rejected or missing
     public static List<Finding> examine(Session session, @Nullable Version target)
             throws CommandException, IOException, InterruptedException {
         return examine(session.target(), session.timeout(), target);
     }
 
-    /// As above, for callers on other threads than the session's. Each member hashes its whole key history, so this
-    /// should not be called at short intervals.
+    /// Examines a live cluster without a session, so any thread may call it. Each member hashes its whole key
+    /// history, so this should not be called at short intervals.
     ///
-    /// @param timeout the limit of each request
+    /// @param timeout the timeout of each request
     public static List<Finding> examine(Target cluster, Duration timeout, @Nullable Version target)
             throws CommandException, InterruptedException {
         var findings = new Findings(target);

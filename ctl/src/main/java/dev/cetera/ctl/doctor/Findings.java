@@ -30,17 +30,17 @@ final class Findings {
         return target;
     }
 
-    /// Returns false without a target.
+    /// Returns whether a target release is set and has the feature.
     boolean targetHas(Feature feature) {
         return feature.in(target);
     }
 
-    /// Returns false without a target.
+    /// Returns whether a target release is set and lacks the feature.
     boolean targetLacks(Feature feature) {
         return target != null && !feature.in(target);
     }
 
-    /// The severity of a problem that a cluster can run with, but that prevents any change of release.
+    /// Returns the severity of a problem that a running cluster tolerates but that blocks any upgrade or downgrade.
     Severity unsafeWithTarget() {
         return target == null ? Severity.WARNING : Severity.UNSAFE;
     }
@@ -49,7 +49,7 @@ final class Findings {
         all.add(new Finding(severity, check.id(), member, message, remedy));
     }
 
-    /// Notes a member's name and peer URLs for [#replacement].
+    /// Records a member's name and peer URLs for [#replacement].
     void describeMember(long id, String name, List<String> peerUrls) {
         addCommands.put(id, Remedies.add(name.isEmpty() ? "NAME" : name, peerUrls));
     }
@@ -72,7 +72,7 @@ final class Findings {
                         && ids.contains(each.check()));
     }
 
-    /// Returns the findings, the most severe first, and otherwise in the order of their addition.
+    /// Returns the findings by descending severity, then in insertion order.
     List<Finding> sorted() {
         boolean lacksQuorum = isUnsafe(CLUSTER, Check.NO_QUORUM);
         return all.stream()

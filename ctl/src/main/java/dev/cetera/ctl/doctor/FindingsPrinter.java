@@ -89,7 +89,7 @@ public final class FindingsPrinter {
         return report.toString();
     }
 
-    /// Replaces control characters by escapes.
+    /// Escapes control characters.
     public static String escape(String text) {
         return CONTROL.matcher(text)
                 .replaceAll(match -> Matcher.quoteReplacement(

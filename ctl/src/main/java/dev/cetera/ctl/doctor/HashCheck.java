@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the hashes of the members' key histories. Hashes are comparable only for the same revision and the same
-/// compacted revision. A compaction in progress can make them incomparable or briefly different, so anything but
-/// agreement is requested again, a bounded number of times. Stateless.
+/// compacted revision. A compaction in progress can make them incomparable or briefly different, so the check is
+/// retried a bounded number of times until they agree. Stateless.
 final class HashCheck {
     private static final int ATTEMPTS = 3;
 
@@ -98,8 +98,9 @@ final class HashCheck {
         return members;
     }
 
-    /// Returns the highest revision that all members have, or 0 for the latest if they were all at the same one twice.
-    /// An idle cluster is often compacted at its latest revision, which some releases refuse to hash by number.
+    /// Returns the highest revision that all members have, or 0 (the latest) if all were at the same revision in
+    /// both samples. An idle cluster is often compacted at its latest revision, which some releases refuse to hash
+    /// when it is given explicitly.
     static long commonRevision(List<MemberState> members, Map<Long, Long> before, Map<Long, Long> now) {
         var revisions = members.stream()
                 .mapToLong(member -> now.getOrDefault(member.id(), 0L))
@@ -109,8 +110,8 @@ final class HashCheck {
         return idle ? 0 : revisions.getMin();
     }
 
-    /// Leaves out the members that are behind and do not advance. Once the others have compacted their revision, they
-    /// would prevent any comparison.
+    /// Excludes the members that are behind and not advancing. Once the others have compacted past their revision,
+    /// they would prevent any comparison.
     static List<MemberState> withoutStalled(
             List<MemberState> members, Map<Long, Long> before, Map<Long, Long> now, Findings findings) {
         long highest = Collections.max(now.values());

@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Replays a stopped member's committed entries in memory, as far as they concern the v2 store, the membership and the
-/// alarms, and notes the entries that some releases cannot read. Used once, by one thread.
+/// Replays in memory the committed entries of a stopped member that affect the v2 store, the membership or the alarms,
+/// and counts the entries that some releases cannot read. Single-use, and confined to one thread.
 final class LogReplay {
     private final BackendContents backend;
     private final @Nullable Version target;
@@ -61,7 +61,8 @@ final class LogReplay {
         record(start.index());
         var wal = log.replay();
         long id = wal.metadata().nodeId();
-        // The commit index is written late. What the backend has applied is committed, and so is the only voter's log.
+        // The stored commit index can lag. Entries applied to the backend are also committed, as is the whole log of a
+        // sole voter.
         long known = Math.max(wal.hardState().commit(), backend.consistentIndex());
         long committed = start.index();
         for (var entry : wal.entries()) {
@@ -135,7 +136,8 @@ final class LogReplay {
         }
     }
 
-    /// The member's `--max-learners` is not stored, but its backend shows whether an addition was refused.
+    /// Returns whether adding a learner was rejected by the learner limit. `--max-learners` is not stored, so this
+    /// is inferred from the backend.
     private boolean exceededLearnerLimit(ConfChange change, long index) {
         return change.type() == ConfChange.Type.ADD_LEARNER
                 && !raft.learners().isEmpty()

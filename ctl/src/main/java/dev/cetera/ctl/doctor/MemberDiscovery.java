@@ -15,6 +15,8 @@ import java.util.stream.Collectors;
 /// this
 /// host. Confined to one thread.
 record MemberDiscovery(ClusterClient client, Findings findings) {
+    /// The discovered members.
+    ///
     /// @param listed the member list of the most advanced given endpoint; empty if none returned one
     record Members(List<Member> listed, List<MemberState> reached) {}
 
@@ -65,7 +67,8 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
         return new Members(source.members(), reached);
     }
 
-    /// Reports the given endpoints that do not respond, unless a member that has that address is reported instead.
+    /// Reports the given endpoints that do not respond, except those of members that are already reported as
+    /// unreachable.
     private void reportDeadEndpoints(List<Probe> given, List<Member> members, List<MemberState> reached) {
         var reported = members.stream()
                 .filter(member -> reached.stream().noneMatch(state -> state.id() == member.getID()))
@@ -116,7 +119,8 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
         return member.getName().isEmpty() ? Long.toHexString(member.getID()) : member.getName();
     }
 
-    /// With authentication, a cluster without a quorum cannot be logged in to. Its metrics still show the cause.
+    /// Handles the case that no endpoint returned a member list. Authentication fails without a quorum, but the
+    /// metrics still show the cause.
     private Members withoutMemberList(List<Probe> given) throws CommandException {
         var states = states(given);
         if (states.isEmpty()) {

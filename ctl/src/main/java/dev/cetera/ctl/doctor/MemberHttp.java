@@ -17,10 +17,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Sends requests to the client ports of members, with a timeout and a limit on the size of a response.
-/// Thread-safe.
+/// Sends HTTP requests to the client ports of members, with a timeout and a response size limit. Thread-safe.
 ///
-/// `/health` must never be requested: older releases answer it by proposing a v2 entry, which crashes etcd 3.6.
+/// `/health` must never be requested: older releases serve it by proposing a v2 entry, which crashes etcd 3.6.
 final class MemberHttp implements AutoCloseable {
     private static final int MAX_BODY_BYTES = 4 << 20;
 
@@ -28,6 +27,8 @@ final class MemberHttp implements AutoCloseable {
     private final Duration timeout;
     private final HttpClient http;
 
+    /// An HTTP response.
+    ///
     /// @param status 0 if there was no response
     /// @param body truncated at the size limit
     record Response(int status, String body) {
@@ -71,7 +72,7 @@ final class MemberHttp implements AutoCloseable {
         return send(endpoint, path, HttpRequest.newBuilder());
     }
 
-    /// Sends what a script of another site may send without a CORS preflight.
+    /// Sends a cross-origin POST of the kind that browsers allow without a CORS preflight.
     Response postFromForeignOrigin(String endpoint, String path, String body) throws InterruptedException {
         return send(
                 endpoint,

@@ -6,11 +6,11 @@ import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a reachable member reported at one moment. Immutable.
+/// The state that a reachable member reported at one point in time. Immutable.
 ///
-/// @param name the name in findings
-/// @param status null if the caller may not request it; the metrics then supply what they can
-/// @param members its own member list; empty if it did not return one, as a learner does not
+/// @param name the name used in findings
+/// @param status null if the user lacks permission to request it; the accessors then fall back to the metrics
+/// @param members the member's view of the membership; empty if it returned none, as with a learner
 record MemberState(
         long id, String name, String endpoint, @Nullable StatusResponse status, Metrics metrics, List<Member> members) {
     MemberState named(long memberId, String memberName) {
@@ -30,21 +30,21 @@ record MemberState(
                 .orElse(null);
     }
 
-    /// Returns false if that is unknown.
+    /// Returns whether the member is known to have no leader.
     boolean lacksLeader() {
         return status != null
                 ? status.getLeader() == 0
                 : metrics.value("etcd_server_has_leader").orElse(1) == 0;
     }
 
-    /// Returns 0 if it is unknown.
+    /// Returns the commit index, or 0 if it is unknown.
     long committedIndex() {
         return status != null
                 ? status.getRaftIndex()
                 : metrics.value("etcd_server_proposals_committed_total").orElse(0);
     }
 
-    /// Returns 0 if it is unknown. Before 3.4, `raftIndex` is the applied index.
+    /// Returns the applied index, or 0 if it is unknown. Before 3.4, `raftIndex` is the applied index.
     long appliedIndex() {
         if (status == null) {
             return metrics.value("etcd_server_proposals_applied_total").orElse(0);
@@ -52,14 +52,14 @@ record MemberState(
         return status.getRaftAppliedIndex() != 0 ? status.getRaftAppliedIndex() : status.getRaftIndex();
     }
 
-    /// Returns 0 if it is unknown.
+    /// Returns the current revision, or 0 if it is unknown.
     long revision() {
         return status != null
                 ? status.getHeader().getRevision()
                 : metrics.value("etcd_debugging_mvcc_current_revision").orElse(0);
     }
 
-    /// Returns 0 if it is unknown.
+    /// Returns the auth revision, or 0 if it is unknown.
     long authRevision() {
         return metrics.value("etcd_debugging_auth_revision").orElse(0);
     }

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Compares a stopped member's three records of the membership: raft's configuration, the v2 store and the backend's
-/// rows. Raft's is the reference. The rows are unused up to 3.5, name the peers in 3.6, and name the voters in 3.7.
-/// Confined to one thread.
+/// rows. Raft's configuration is authoritative. The rows are unused up to 3.5, define the peers in 3.6, and define the
+/// voters in 3.7. Confined to one thread.
 record MembershipChecks(StoppedMember stopped, Findings findings) {
     void run() {
         var rows = stopped.backend().rows();

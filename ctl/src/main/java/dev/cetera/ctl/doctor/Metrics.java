@@ -33,7 +33,7 @@ record Metrics(Map<String, Double> samples) {
         return OptionalLong.empty();
     }
 
-    /// Returns 0 if the metrics do not name the member.
+    /// Returns the member ID from `etcd_server_id`, or 0 if that metric is missing.
     long memberId() {
         var label = Pattern.compile("etcd_server_id\\{server_id=\"(\\p{XDigit}{1,16})\"}");
         for (var name : samples.keySet()) {

@@ -31,8 +31,8 @@ final class PrefixSizes {
 
     private final Map<ByteString, Long> bytes = new HashMap<>();
 
-    /// Reads the live keys of a member for a limited time. Returns an empty text if there are none, or none is
-    /// readable.
+    /// Summarizes a member's live keys, scanning for a limited time. Returns an empty string if there are no keys
+    /// or they cannot be read.
     static String ofMember(ClusterClient client, MemberState member, Findings findings) {
         var sizes = new PrefixSizes();
         var request = RangeRequest.newBuilder()
@@ -66,7 +66,7 @@ final class PrefixSizes {
         }
     }
 
-    /// Reads all revisions in a backend file.
+    /// Summarizes all revisions in a backend file.
     static String ofBackend(Path path) throws IOException {
         var sizes = new PrefixSizes();
         try (var file = Snapshot.of(Disk.real(), path)) {
@@ -79,11 +79,11 @@ final class PrefixSizes {
         return sizes.describe("with their history");
     }
 
-    /// Beyond the limit, new prefixes are counted under their first byte.
+    /// Adds a key's size to its prefix. Beyond [#MAX_PREFIXES], new prefixes are counted under their first byte.
     void add(ByteString key, long size) {
         var prefix = prefix(key);
         boolean fits = bytes.size() < MAX_PREFIXES || bytes.containsKey(prefix);
-        // A copy, so that the key's response can be collected.
+        // Copy the prefix so that it does not retain the whole response.
         var counted = ByteString.copyFrom((fits ? prefix : prefix.substring(0, 1)).toByteArray());
         bytes.merge(counted, size, Long::sum);
     }

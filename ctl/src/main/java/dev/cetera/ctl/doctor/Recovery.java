@@ -9,19 +9,21 @@ import java.util.List;
 
 /// Chooses the directory from which a cluster without a quorum should be rebuilt, and writes the steps. Stateless.
 final class Recovery {
-    /// `--force-new-cluster` keeps only the entries that a member knows to be committed, so those count first.
+    /// Orders members by commit index first, because `--force-new-cluster` keeps only the entries that a member
+    /// knows to be committed.
     static final Comparator<StoppedMember> PROGRESS = Comparator.comparing(
             StoppedMember::log,
             Comparator.comparingLong(StoppedMember.Log::committed)
                     .thenComparingLong(StoppedMember.Log::lastTerm)
                     .thenComparingLong(StoppedMember.Log::lastIndex));
 
-    /// Stands for the flags that a directory does not record, such as listen URLs and TLS files.
+    /// A placeholder for the flags that a directory does not record, such as listen URLs and TLS files.
     private static final String OTHER_FLAGS = "OTHER_FLAGS";
 
     private Recovery() {}
 
-    /// Call this after all other checks, because it passes over the members that they found faulty.
+    /// Reports the recovery steps. Must run after all other checks, because it skips the members that they found
+    /// faulty.
     static void report(List<StoppedMember> members, Findings findings) {
         var sound = members.stream()
                 .filter(member -> member.configuration().contains(member.id()))

@@ -22,7 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Judges the releases of a live cluster's members, and whether the target release can hold its data. Stateless.
+/// Checks the releases of a live cluster's members, and whether the target release supports the cluster's data.
+/// Stateless.
 final class ReleaseChecks {
     private static final Pattern FLAG = Pattern.compile("--?([a-z0-9-]+)");
 
@@ -66,7 +67,7 @@ final class ReleaseChecks {
         }
     }
 
-    /// Falls back on the lowest release of a member where `/version` is not served.
+    /// Returns the cluster version, or the lowest member release if `/version` is not served.
     private static @Nullable Version clusterVersion(ClusterClient client, List<MemberState> members)
             throws InterruptedException {
         var json = client.http().get(members.getFirst().endpoint(), "/version").json();
@@ -107,7 +108,8 @@ final class ReleaseChecks {
         }
     }
 
-    /// Only the command line is visible, and not the environment or a configuration file.
+    /// Reports the flags that the target release lacks. Only the command line is visible, not the environment or a
+    /// configuration file.
     private static void flags(String member, JsonObject variables, Version target, Findings findings) {
         if (!(variables.get("cmdline") instanceof JsonArray words)) {
             findings.notChecked(member, "its flags: it does not serve /debug/vars", "");
@@ -200,7 +202,8 @@ final class ReleaseChecks {
         }
     }
 
-    /// The status of etcd 3.5 has no downgrade state, but validating another downgrade fails while one is enabled.
+    /// Detects an enabled downgrade on etcd 3.5, whose status has no downgrade state: validating another downgrade
+    /// fails while one is enabled.
     private static void validateDowngrade(ClusterClient client, String endpoint, Version cluster, Findings findings) {
         var request = DowngradeRequest.newBuilder()
                 .setAction(DowngradeRequest.DowngradeAction.VALIDATE)
@@ -218,7 +221,9 @@ final class ReleaseChecks {
         }
     }
 
-    /// @param version null if it is unknown
+    /// Reports an enabled downgrade.
+    ///
+    /// @param version the downgrade's target; null if it is unknown
     static void downgradeEnabled(@Nullable Version version, Findings findings) {
         findings.add(
                 Severity.WARNING,

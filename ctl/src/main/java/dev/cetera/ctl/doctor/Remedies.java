@@ -11,7 +11,7 @@ final class Remedies {
     static final String USE_ROOT = "ceteractl cluster doctor --user root";
     static final String ADD_ANY = "ceteractl member add NAME --peer-urls URLS";
 
-    /// Replaces a member that the operator has to choose.
+    /// The remedy that replaces a member of the operator's choice.
     static final String REPLACE_ANY = replace("ceteractl member remove NAME", ADD_ANY);
 
     private static final Pattern NEEDS_QUORUM =
@@ -35,7 +35,9 @@ final class Remedies {
         return "ceteractl member add " + quote(name) + " --peer-urls " + quote(String.join(",", peerUrls));
     }
 
-    /// @param addCommand from [#add], or [#ADD_ANY]
+    /// Returns the remedy that replaces a member.
+    ///
+    /// @param addCommand the result of [#add], or [#ADD_ANY]
     static String replace(long memberId, String addCommand) {
         return replace(remove(memberId), addCommand);
     }

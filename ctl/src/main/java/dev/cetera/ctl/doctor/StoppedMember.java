@@ -15,11 +15,11 @@ import java.nio.file.Files;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a stopped member's files contain. Immutable.
+/// The contents of a stopped member's files. Immutable.
 ///
-/// @param configurations the one at the backend's consistent index and each later committed one. The backend's member
-///     rows may be as of any of them, because releases before 3.5 write rows without storing the index.
-/// @param alarms those that are active after the last committed entry, which the backend may not have yet
+/// @param configurations the configuration at the backend's consistent index and each later committed one. The
+///     backend's member rows may match any of them, because releases before 3.5 write rows without storing the index.
+/// @param alarms the alarms that are active after the last committed entry, which the backend may not have applied yet
 /// @param downgrade the target of an enabled downgrade; null if there is none
 record StoppedMember(
         DataDirectory directory,
@@ -33,20 +33,22 @@ record StoppedMember(
         boolean hasV2Keys,
         boolean hasV2Auth) {
 
-    /// The membership at one index, as raft and the v2 store have it.
+    /// The membership at one index, according to raft and to the v2 store.
     record Configuration(ConfState raft, Membership v2Store) {
         boolean contains(long id) {
             return raft.voters().contains(id) || raft.learners().contains(id);
         }
     }
 
-    /// The WAL. The counts cover all entries after the snapshot, committed or not.
+    /// A summary of the WAL. The counts cover all entries after the snapshot, committed or not.
     ///
     /// @param committed the last index that is known to be committed
     /// @param customV2Entries the v2 entries that do not publish a member's attributes or the cluster version
     /// @param newerEntries the entries that only releases after the target can apply
     record Log(long committed, long lastTerm, long lastIndex, int v2Entries, int customV2Entries, int newerEntries) {}
 
+    /// Reads a data directory.
+    ///
     /// @throws CorruptionException if the files are damaged
     static StoppedMember read(DataDirectory directory, @Nullable Version target) throws IOException {
         var log = MemberLog.read(Disk.real(), directory.snap(), directory.wal());
@@ -58,7 +60,8 @@ record StoppedMember(
         }
     }
 
-    /// A member that stopped while it installed a snapshot starts from the received file.
+    /// Reads the backend that the member would start from. If it stopped while installing a snapshot, that is the
+    /// received file.
     private static BackendContents backend(DataDirectory directory, long snapshotIndex) throws IOException {
         var own = Files.exists(directory.backend()) ? BackendContents.read(directory.backend()) : null;
         if (own != null && own.consistentIndex() >= snapshotIndex) {
@@ -84,7 +87,7 @@ record StoppedMember(
         return configurations.getLast();
     }
 
-    /// Returns null if no cluster version was ever decided.
+    /// Returns the cluster version, or null if none was ever decided.
     @Nullable
     Version clusterVersion() {
         var replayed = configuration().v2Store().version();
@@ -95,7 +98,7 @@ record StoppedMember(
         return nameOf(id);
     }
 
-    /// Returns the hexadecimal ID of a member whose name is unknown.
+    /// Returns a member's name, or its hexadecimal ID if the name is unknown.
     String nameOf(long memberId) {
         var member = configuration().v2Store().member(memberId);
         return member == null || member.name().isEmpty() ? Long.toHexString(memberId) : member.name();

@@ -4,7 +4,7 @@ import dev.cetera.golang.GoHumanize;
 import dev.cetera.mvcc.KvHash;
 import org.jspecify.annotations.Nullable;
 
-/// Judges a member's space against its quota, its compaction and its disk latency. Stateless.
+/// Checks a member's quota usage, compaction and disk latency. Stateless.
 final class StorageChecks {
     static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
@@ -18,6 +18,8 @@ final class StorageChecks {
 
     private StorageChecks() {}
 
+    /// Runs the checks for one live member.
+    ///
     /// @param hash null if the member reported none
     static void run(MemberState member, @Nullable KvHash hash, Findings findings) {
         var metrics = member.metrics();
@@ -45,7 +47,7 @@ final class StorageChecks {
                     "only " + GoHumanize.bytes(inUse) + " of its backend's " + GoHumanize.bytes(size) + " are in use",
                     "ceteractl defrag --endpoints " + Remedies.quote(member.endpoint()) + LONG_TIMEOUT);
         }
-        // Go's metric is 0 from a restart to the next compaction in some releases, so 0 says nothing.
+        // In some Go releases this metric is 0 from a restart until the next compaction, so 0 means unknown.
         long compacted = hash != null
                 ? hash.compactRevision()
                 : metrics.value("etcd_debugging_mvcc_compact_revision").orElse(0);
@@ -56,10 +58,13 @@ final class StorageChecks {
         latency(member, "backend commits", "etcd_disk_backend_commit_duration_seconds", 256, findings);
     }
 
+    /// Reports a backend that is close to its quota.
+    ///
     /// @param quota 0 if it is unknown, and negative if there is none
     static void quota(String member, long size, long quota, String remedy, Findings findings) {
         long percent = percent(size, quota);
-        // Above the default, either an alarm is reported or the quota is a larger one.
+        // If the quota is unknown and the size exceeds the default, either an alarm is already reported or the real
+        // quota is larger.
         if (percent >= QUOTA_WARNING_PERCENT && (quota != 0 || percent <= 100)) {
             findings.add(
                     Severity.WARNING,
@@ -77,7 +82,8 @@ final class StorageChecks {
         return quota < 0 ? 0 : size * 100 / (quota == 0 ? DEFAULT_QUOTA_BYTES : quota);
     }
 
-    /// Returns the remedy for a full backend. Compacting the same revision twice is an error, so that step is left out.
+    /// Returns the remedy for a full backend. It omits the compaction if `revision` is already compacted, because
+    /// repeating it is an error.
     static String reclaim(long revision, long compacted) {
         return "# If live keys fill the quota, raise --quota-backend-bytes, or delete some and run the doctor again.\n"
                 + (revision > 0 && revision == compacted ? "" : compact(revision) + "\n") + "ceteractl defrag --cluster"
@@ -88,9 +94,10 @@ final class StorageChecks {
         return "ceteractl compaction --physical " + (revision > 0 ? revision : "REVISION") + LONG_TIMEOUT;
     }
 
-    /// A busy cluster has a long history even with regular compactions. That matters only once it takes much space.
+    /// Reports an excessive history. A busy cluster has a long history even with regular compactions, so that is
+    /// reported only once it uses much of the quota.
     ///
-    /// @param compacted not positive if there was never a compaction
+    /// @param compacted zero or negative if there was never a compaction
     static void compaction(String member, long revision, long compacted, long quotaPercent, Findings findings) {
         long history = revision - Math.max(0, compacted);
         if (history > MAX_HISTORY_REVISIONS && (compacted <= 0 || quotaPercent >= 50)) {
@@ -104,6 +111,8 @@ final class StorageChecks {
         }
     }
 
+    /// Reports a slow disk if more than 1% of a histogram's samples exceed the limit.
+    ///
     /// @param limitMillis a bucket boundary of the histogram
     private static void latency(MemberState member, String what, String histogram, int limitMillis, Findings findings) {
         long count = member.metrics().value(histogram + "_count").orElse(0);

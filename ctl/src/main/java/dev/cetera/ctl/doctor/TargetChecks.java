@@ -6,14 +6,14 @@ import dev.cetera.version.VersionPolicy;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Finds what in a stopped member's files another release of Go etcd refuses, crashes at or treats differently.
+/// Finds content in a stopped member's files that another release of Go etcd rejects, crashes on or treats differently.
 /// Stateless.
 final class TargetChecks {
     private static final int MAX_NAMES = 5;
 
     private TargetChecks() {}
 
-    /// Checks what can differ between the members of a cluster.
+    /// Checks the content that can differ between the members of a cluster.
     static void ofFiles(StoppedMember member, Findings findings) {
         var target = findings.target();
         if (target != null) {

@@ -13,7 +13,7 @@ final class V2Check {
     private static final int OK = 200;
     private static final int UNAUTHORIZED = 401;
 
-    /// Cetera's 401 while only v3 auth is enabled. It says nothing about v2 users.
+    /// Marks the 401 that Cetera returns while only v3 auth is enabled, which does not imply that v2 users exist.
     private static final String CLOSED_BY_V3_AUTH = "v3 auth is enabled";
 
     private V2Check() {}
@@ -52,7 +52,7 @@ final class V2Check {
         }
     }
 
-    /// The role root is listed without being stored.
+    /// Returns whether there is a role other than root, which is always listed but not stored.
     private static boolean hasCustomRole(JsonObject listing) {
         return listing.get("roles") instanceof JsonArray roles
                 && roles.asList().stream()

@@ -3,9 +3,9 @@ package dev.cetera.ctl.doctor;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Finds members at which a page of any web site can read and write keys through the browser of a user who can reach
-/// them. That needs a JSON gateway that accepts foreign origins, and neither authentication nor client certificates.
-/// The check sends the request that such a page would, as a local read. Stateless.
+/// Finds members whose keys any website can read and write through the browser of a user who can reach them. This
+/// requires a JSON gateway that accepts foreign origins, with neither authentication nor client certificates. The check
+/// sends such a cross-origin request as a serializable read. Stateless.
 final class WebAccessCheck {
     /// Counts the key `\0`.
     private static final String READ = "{\"key\":\"AA==\",\"count_only\":true,\"serializable\":true}";

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// A word of the command line with what follows it: either a group of commands or something to do. Immutable,
-/// as far as users can see: a group adopts its children when it is made.
+/// A node of the command tree: either a group of subcommands or a command with an action. Effectively immutable: a
+/// group sets itself as its children's parent when it is constructed.
 ///
-/// @param <S> what actions work on
+/// @param <S> the session type that actions receive
 public final class Command<S> {
-    /// What a command does.
+    /// The implementation of a command.
     public interface Action<S> {
         void run(S session) throws Exception;
     }
@@ -45,32 +45,32 @@ public final class Command<S> {
         this.children.forEach(child -> child.parent = this);
     }
 
-    /// Something to do.
+    /// Creates a command with an action.
     ///
-    /// @param use its name, followed by what its arguments are called
+    /// @param use the command's name, followed by the synopsis of its arguments
     public static <S> Command<S> of(String use, String summary, Action<S> action, Flag... flags) {
         return new Command<>(use, summary, "", List.of(flags), List.of(), List.of(), List.of(), action);
     }
 
-    /// Commands under one word.
+    /// Creates a group of subcommands.
     ///
-    /// @param inherited flags of all its commands
+    /// @param inherited the flags that all its subcommands accept
     public static <S> Command<S> group(String use, String summary, List<Flag> inherited, List<Command<S>> children) {
         return new Command<>(use, summary, "", List.of(), inherited, List.of(), children, null);
     }
 
-    /// With a longer description.
+    /// Returns a copy with a long description.
     public Command<S> telling(String longer) {
         return new Command<>(use, summary, longer, flags, inherited, fixed, children, action);
     }
 
-    /// Returns a deep copy, which another group can adopt.
+    /// Returns a deep copy, which can be added to another group.
     public Command<S> copy() {
         var copies = children.stream().map(Command::copy).toList();
         return new Command<>(use, summary, story, flags, inherited, fixed, copies, action);
     }
 
-    /// Accepts only these of its flags. The others keep their defaults, which actions can still read.
+    /// Returns a copy that accepts only the named flags. The others keep their defaults, which actions can still read.
     public Command<S> accepting(String... names) {
         Predicate<Flag> accepted = flag -> List.of(names).contains(flag.name());
         return new Command<>(
@@ -88,7 +88,7 @@ public final class Command<S> {
         return path().getFirst();
     }
 
-    /// The flags that it, or a group that it is in, does not [accept][#accepting].
+    /// Returns the flags that this command or one of its ancestors does not [accept][#accepting].
     List<Flag> fixedFlags() {
         return path().stream().flatMap(command -> command.fixed.stream()).toList();
     }
@@ -118,7 +118,7 @@ public final class Command<S> {
         return parent == null;
     }
 
-    /// From the root to here.
+    /// Returns the commands from the root to this one.
     List<Command<S>> path() {
         var all = new ArrayList<Command<S>>();
         for (@Nullable Command<S> each = this; each != null; each = each.parent) {
@@ -127,7 +127,7 @@ public final class Command<S> {
         return all;
     }
 
-    /// Its name without the program's.
+    /// Returns the full command name without the program name.
     String title() {
         var names = path().stream().map(Command::name).toList();
         return String.join(" ", isRoot() ? names : names.subList(1, names.size()));
@@ -139,14 +139,14 @@ public final class Command<S> {
         return head.isEmpty() ? use : head + " " + use;
     }
 
-    /// Flags that are its own, and those that it gives to its commands.
+    /// Returns the flags that this command declares, including those that its subcommands inherit.
     public List<Flag> ownFlags() {
         var all = new ArrayList<>(flags);
         all.addAll(inherited);
         return all;
     }
 
-    /// Flags of the groups that it is in.
+    /// Returns the flags inherited from ancestors.
     List<Flag> flagsFromAbove() {
         var all = new ArrayList<Flag>();
         for (var each = parent; each != null; each = each.parent) {
@@ -161,7 +161,7 @@ public final class Command<S> {
         return all;
     }
 
-    /// By its name, or by a beginning of it that no other command has.
+    /// Returns the subcommand with this name or unambiguous prefix, or null if there is none.
     @Nullable
     Command<S> child(String word) {
         @Nullable Command<S> found = null;

@@ -4,11 +4,11 @@ import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A command line that was read. Flags may stand anywhere; `--` ends them.
+/// A parsed command line. Flags may appear anywhere before `--`.
 ///
-/// @param words arguments that are no flags, and everything behind `--`
-/// @param beforeDashes how many of `words` stood before `--`; all of them if there was none
-/// @param asks what is asked for: the command, or its help
+/// @param words the positional arguments, including everything after `--`
+/// @param beforeDashes the number of `words` before `--`; all of them if there is no `--`
+/// @param asks whether to run the command or to show its help
 public record CommandLine<S>(Command<S> command, Flags flags, List<String> words, int beforeDashes, Action asks) {
     /// The action that a command line requests.
     public enum Action {
@@ -18,10 +18,10 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
 
     static final Flag HELP = Flag.bool("help", false, "help").or("h");
 
-    /// Finds the command that a line names, and reads its flags and words.
+    /// Resolves the command and parses its flags and arguments.
     ///
-    /// @throws NoSuchCommandException if the first word is no command
-    /// @throws UsageException if a flag is not known or has no good value
+    /// @throws NoSuchCommandException if the first argument is not a command
+    /// @throws UsageException if a flag is unknown or has an invalid value
     public static <S> CommandLine<S> read(Command<S> root, List<String> line)
             throws UsageException, NoSuchCommandException {
         var rest = new ArrayList<>(line);
@@ -35,12 +35,12 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         return flags(command, rest);
     }
 
-    /// The command that a line names, whatever its flags are; the root if it names none.
+    /// Returns the command that a line names, without validating its flags, or the root if it names none.
     public static <S> Command<S> named(Command<S> root, List<String> line) {
         return descend(root, new ArrayList<>(line));
     }
 
-    /// Takes the names of commands out of `rest`.
+    /// Resolves the command, removing the command names from `rest`.
     private static <S> Command<S> descend(Command<S> root, List<String> rest) {
         var command = root;
         while (!command.children().isEmpty()) {
@@ -55,9 +55,9 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         return command;
     }
 
-    /// Reads flags and words of a command that is known.
+    /// Parses the flags and arguments of an already resolved command.
     ///
-    /// @throws UsageException as [#read]
+    /// @throws UsageException if a flag is unknown or has an invalid value
     public static <S> CommandLine<S> flags(Command<S> command, List<String> line) throws UsageException {
         var known = new ArrayList<>(command.allFlags());
         known.add(HELP);
@@ -68,7 +68,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         return new CommandLine<>(command, reader.flags, List.copyOf(reader.words), before, action);
     }
 
-    /// Index of the first argument that is neither a flag nor the value of one; -1 if there is none.
+    /// Returns the index of the first argument that is neither a flag nor a flag's value, or -1 if there is none.
     private static int firstWord(Command<?> command, List<String> line) {
         for (int i = 0; i < line.size(); i++) {
             var each = line.get(i);
@@ -90,7 +90,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         return -1;
     }
 
-    /// A flag that is not known is taken for one with a value.
+    /// Returns whether a flag takes a value. Unknown flags are assumed to.
     private static boolean takesValue(Command<?> command, String name) {
         if (name.equals(HELP.name()) || name.equals(HELP.shorthand())) {
             return false;
@@ -191,7 +191,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         }
     }
 
-    /// The first word of a line is no command.
+    /// Signals that the first argument is not a command.
     public static final class NoSuchCommandException extends Exception {
         private static final long serialVersionUID = 1;
         private final String word;
@@ -203,7 +203,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
             this.similar = similar;
         }
 
-        /// In etcdctl's words.
+        /// Returns the lines that etcdctl prints for this error.
         public List<String> explained(String program) {
             var error = new ArrayList<String>();
             error.add("Error: unknown command " + GoStrconv.quote(word) + " for \"" + program + "\"");

@@ -10,11 +10,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Scripts that let shells complete command lines. They hold the tree of commands as it is, so nothing is
-/// started when a key is pressed. All three find the command among the words so far, passing over flags and
-/// their values; then offer values of the flag before the cursor, flags behind a dash, or else commands.
+/// Generates shell completion scripts. They embed the command tree, so completion starts no process. Each script
+/// resolves the command from the words typed so far, skipping flags and their values. It then offers the values of the
+/// preceding flag, flag names after a dash, or subcommands.
 public final class Completion {
-    /// Flags whose values are one of a few.
+    /// The flags with a fixed set of values.
     private static final List<Choice> CHOICES = List.of(
             new Choice("--write-out|-w", "fields json protobuf simple table"),
             new Choice("--order", "ASCEND DESCEND"),
@@ -49,9 +49,9 @@ public final class Completion {
         command.children().forEach(child -> collect(child, path + " " + child.name()));
     }
 
-    // ---- what all shells need ----
+    // Shared by all shells
 
-    /// The flags, as alternatives of a pattern, that have a value and are so.
+    /// Returns the flags that take a value and match the predicate, as the alternatives of a shell pattern.
     private String valued(Predicate<Flag> so) {
         return places.stream()
                 .flatMap(commandPath -> commandPath.flags().stream())
@@ -88,9 +88,9 @@ public final class Completion {
         return "'" + text.replace("'", "'\\''") + "'";
     }
 
-    // ---- bash ----
+    // Bash
 
-    /// To be sourced.
+    /// Returns the bash script, to be sourced.
     public String bash() {
         return BASH.replace("PROGRAM", program)
                 .replace("VALUED", valued(flag -> true))
@@ -149,9 +149,9 @@ public final class Completion {
             complete -F _PROGRAM PROGRAM
             """;
 
-    // ---- zsh ----
+    // Zsh
 
-    /// To be sourced, or to lie as `_ceteractl` where zsh looks for functions.
+    /// Returns the zsh script, to be sourced or installed as `_ceteractl` in `fpath`.
     public String zsh() {
         return ZSH.replace("PROGRAM", program)
                 .replace("VALUED", valued(flag -> true))
@@ -212,9 +212,9 @@ public final class Completion {
             compdef _PROGRAM PROGRAM
             """;
 
-    // ---- fish ----
+    // Fish
 
-    /// To be sourced, or to lie among fish's completions.
+    /// Returns the fish script, to be sourced or installed in fish's completions directory.
     public String fish() {
         return FISH.replace("PROGRAM", program)
                         .replace("VALUED", valued(flag -> true).replace("|", " "))

@@ -6,7 +6,7 @@ import java.util.Locale;
 final class EditDistance {
     private EditDistance() {}
 
-    /// Levenshtein's: letters put in, left out or replaced; upper and lower case are the same.
+    /// Returns the case-insensitive Levenshtein distance.
     static int between(String one, String other) {
         var a = one.toLowerCase(Locale.ROOT);
         var b = other.toLowerCase(Locale.ROOT);

@@ -3,12 +3,12 @@ package dev.cetera.ctl.line;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoStrconv;
 
-/// One flag that a command takes. Immutable.
+/// A command-line flag. Immutable.
 ///
-/// @param shorthand a letter, or empty
-/// @param initial its value when it is not given, in the words of the command line
+/// @param shorthand a single letter, or empty
+/// @param initial the default value, in command-line syntax
 public record Flag(String name, String shorthand, Kind kind, String initial, String usage) {
-    /// What a value may be.
+    /// The type of a flag's value.
     public enum Kind {
         BOOL,
         INT,
@@ -41,7 +41,9 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
         return new Flag(name, letter, kind, initial, usage);
     }
 
-    /// @throws IllegalArgumentException in Go's words, if `value` is not of this kind
+    /// Validates a value.
+    ///
+    /// @throws IllegalArgumentException with Go's message, if `value` is invalid for this flag's type
     void check(String value) {
         switch (kind) {
             case BOOL -> GoStrconv.parseBool(value);
@@ -51,7 +53,7 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
         }
     }
 
-    /// As help pages show it.
+    /// Returns the flag and its default, as shown in help.
     String described() {
         var value = switch (kind) {
             case TEXT -> GoStrconv.quote(initial);
@@ -62,7 +64,7 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
         return head + name + (kind == Kind.BOOL ? "[=" + value + "]" : "=" + value);
     }
 
-    /// The variable of the environment that stands for it.
+    /// Returns the name of the flag's environment variable.
     public String variable(String prefix) {
         return prefix + name.toUpperCase(java.util.Locale.ROOT).replace('-', '_');
     }

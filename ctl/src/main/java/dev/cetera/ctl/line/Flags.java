@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Values of a command's flags. Confined to the thread that reads the command line.
+/// The values of a command's flags. Confined to the thread that parses the command line.
 public final class Flags {
     private final Map<String, Flag> known = new HashMap<>();
     private final Map<String, String> values = new HashMap<>();
@@ -23,18 +23,20 @@ public final class Flags {
         this(flags, List.of());
     }
 
+    /// Creates the flags with their defaults.
+    ///
     /// @param fixedFlags flags that can be read but not set
     Flags(List<Flag> flags, List<Flag> fixedFlags) {
         fixedFlags.forEach(flag -> fixed.put(flag.name(), flag.initial()));
         flags.forEach(flag -> known.put(flag.name(), flag));
     }
 
-    /// Whether it was on the command line.
+    /// Returns whether the flag was set on the command line.
     public boolean isGiven(String name) {
         return given.contains(name);
     }
 
-    /// Whether the command line may set it.
+    /// Returns whether the command line may set the flag.
     public boolean accepts(String name) {
         return known.containsKey(name);
     }
@@ -43,7 +45,7 @@ public final class Flags {
         return RawText.text(raw(name));
     }
 
-    /// As [RawText], for keys.
+    /// Returns the value as [RawText], which preserves the bytes of keys.
     public String raw(String name) {
         var flag = known.get(name);
         var value = flag == null ? fixed.get(name) : values.getOrDefault(name, flag.initial());
@@ -65,7 +67,7 @@ public final class Flags {
         return GoDuration.parse(text(name));
     }
 
-    /// Behind a comma at the end there is nothing more.
+    /// Returns the comma-separated values. Trailing commas are ignored.
     public List<String> list(String name) {
         var all = text(name);
         return all.isEmpty() ? List.of() : Arrays.asList(all.split(",", 0));
@@ -94,7 +96,7 @@ public final class Flags {
         given.add(flag.name());
     }
 
-    /// From the environment: does not count as given. False if it is no value of this flag.
+    /// Sets a value from the environment, without marking the flag as given. Returns false if the value is invalid.
     public boolean preset(Flag flag, String value) {
         try {
             flag.check(value);

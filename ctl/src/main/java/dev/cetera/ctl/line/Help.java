@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The page that explains a command, laid out as etcdctl's: columns end at tab stops of eight.
+/// Formats a command's help in etcdctl's layout, with columns aligned to 8-character tab stops.
 public final class Help {
     private static final int TAB = 8;
 
@@ -13,7 +13,7 @@ public final class Help {
     /// The reason that help is shown.
     public enum Trigger {
         WHEN_ASKED_FOR,
-        /// Nothing was asked of a group of commands; its page then also tells how to ask.
+        /// A group was invoked without a subcommand. Its help then also lists `--help`.
         INSTEAD_OF_A_COMMAND
     }
 

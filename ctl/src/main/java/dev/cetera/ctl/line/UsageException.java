@@ -1,6 +1,6 @@
 package dev.cetera.ctl.line;
 
-/// A command line that can't be read; the message says why in etcdctl's words.
+/// Signals an invalid command line. The message matches etcdctl's.
 public final class UsageException extends Exception {
     private static final long serialVersionUID = 1;
 

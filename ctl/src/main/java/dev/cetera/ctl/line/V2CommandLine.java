@@ -18,7 +18,7 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
     /// Accepted by every command.
     public static final Flag HELP = Flag.bool("help", false, "show help").or("h");
 
-    /// An invalid flag, with the command whose help page applies.
+    /// Signals an invalid flag, and carries the command whose help to show.
     public static final class BadFlagException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -50,7 +50,7 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
         return line;
     }
 
-    /// Returns the command of exactly this name in a group.
+    /// Returns the subcommand with exactly this name, or null if there is none.
     public static <S> @Nullable Command<S> child(Command<S> group, String name) {
         return group.children().stream()
                 .filter(child -> child.name().equals(name))

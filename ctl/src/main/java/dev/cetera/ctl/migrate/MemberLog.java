@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a member would replay at its next start. Immutable.
+/// The snapshot and WAL that a member would replay at its next start. Immutable.
 ///
 /// @param snapshot the newest snapshot file that the WAL records; null if there is none
 /// @param replay the WAL after that snapshot, including uncommitted entries
@@ -38,7 +38,7 @@ public record MemberLog(@Nullable Snapshot snapshot, Wal.Replay replay) {
             try {
                 return Snapshots.load(disk, file);
             } catch (NoSuchFileException | CorruptionException _) {
-                // The log may still reach back to an older one.
+                // The WAL may still reach back to an older snapshot.
             }
         }
         return null;

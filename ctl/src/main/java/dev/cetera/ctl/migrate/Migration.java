@@ -16,14 +16,14 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Writes nodes of the v2 tree into a database, each at the revision that its index was. Confined.
+/// Writes v2 nodes to a backend, using each node's modified index as its revision. Confined to one thread.
 ///
-/// @param upTo index of the last entry whose keys it writes
+/// @param upTo the index of the last raft entry that the nodes reflect
 public record Migration(Backend backend, long upTo) {
-    /// What the keys were changed by before is not known; that they were is.
+    /// The version of every migrated key. The v2 store does not record how often a key has changed.
     private static final long VERSION = 1;
 
-    /// Each key as it is; directories have no counterpart.
+    /// Migrates each key unchanged. Directories have no v3 equivalent and are skipped.
     public void asTheyAre(List<V2Node> nodes) throws IOException {
         for (var node : nodes) {
             var value = node.value();
@@ -40,8 +40,8 @@ public record Migration(Backend backend, long upTo) {
         commit();
     }
 
-    /// What a program makes of them: it reads nodes as JSON, one behind the other, and writes pairs as
-    /// messages, each behind its length in 8 bytes, the lowest first.
+    /// Migrates the nodes through a transformer process. It reads concatenated JSON nodes, and writes protobuf
+    /// key-values, each prefixed with its 8-byte little-endian length.
     public void madeBy(Process program, List<V2Node> nodes) throws IOException, InterruptedException {
         var told = Thread.ofVirtual().name("transformer").start(() -> tell(program.getOutputStream(), nodes));
         try (var answers = new DataInputStream(program.getInputStream())) {
@@ -65,7 +65,7 @@ public record Migration(Backend backend, long upTo) {
         commit();
     }
 
-    /// A program that ends before it was told all says why by its exit code.
+    /// Writes the nodes to the transformer. If it exits early, its exit code reports the failure.
     private static void tell(OutputStream program, List<V2Node> nodes) {
         try (program) {
             for (var node : nodes) {
@@ -103,7 +103,7 @@ public record Migration(Backend backend, long upTo) {
         backend.put(Bucket.KEY, Revision.putKey(pair.modRevision(), 0), pair.encoded());
     }
 
-    /// All at once, and with them that the entries up to here need not be applied again.
+    /// Commits all keys atomically with the consistent index, so that the entries up to `upTo` are not applied again.
     private void commit() throws IOException {
         backend.consistentIndex(Math.max(upTo, backend.consistentIndex()));
         backend.commit();

@@ -62,7 +62,7 @@ public record StorageVersionMigration(Backend backend, Version target) {
                         + " is not supported");
             }
         }
-        // Only the request of etcd's own tests needs a release above 3.5.
+        // The only request that needs a release above 3.5 is the one that etcd's own tests use.
         for (var payload : VersionPolicy.isUpgrade(target, current) ? log.payloads() : List.<EntryPayload>of()) {
             var needed = payload instanceof EntryPayload.V3(var request)
                     ? Version.parse(request.getDowngradeVersionTest().getVer())
@@ -79,7 +79,7 @@ public record StorageVersionMigration(Backend backend, Version target) {
     public void apply() throws IOException {
         var value = Feature.STORAGE_VERSION.in(target) ? target.text().getBytes(StandardCharsets.US_ASCII) : null;
         backend.write(Bucket.META, MetaKey.STORAGE_VERSION.bytes(), value);
-        // A commit takes only the changes that precede a consistent index.
+        // A commit includes only the changes made before the consistent index was last set.
         backend.consistentIndex(backend.consistentIndex());
         backend.commit();
     }

@@ -38,7 +38,7 @@ import java.util.List;
 ///
 /// The source is only read. Immutable.
 public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
-    /// The peer URL that `--force-new-cluster` gives the member of one of etcdctl's backups.
+    /// The peer URL that `--force-new-cluster` assigns to a member restored from an etcdctl backup.
     private static final String PEER_URL = "http://localhost:2380";
 
     /// Writes the v2 store and an empty backend. The source member may be running.
@@ -60,7 +60,9 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         write(log, contained, targetSnap, targetWal);
     }
 
-    /// @param contained v3 entries after this index are carried over into the new log
+    /// Writes the new member's backend, snapshot and WAL.
+    ///
+    /// @param contained the backend's consistent index; later v3 entries are carried over into the new WAL
     private void write(MemberLog log, long contained, Path targetSnap, Path targetWal) throws IOException {
         var store = new V2Store();
         var members = new Members(store);

@@ -34,7 +34,8 @@ public record V2Content(boolean inStore, boolean inWal) {
         return new V2Content(inStore, log.payloads().stream().anyMatch(V2Content::isCustomRequest));
     }
 
-    /// The directories for users and roles stay when v2 authentication is turned off, so only their contents count.
+    /// Returns whether a top-level node has user data. The directories for users and roles remain after v2
+    /// authentication is disabled, so only their contents count.
     private static boolean isCustom(V2Node top) {
         return switch (top.key()) {
             case V2Store.CLUSTER -> false;

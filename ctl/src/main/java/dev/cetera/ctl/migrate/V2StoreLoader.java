@@ -27,14 +27,14 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
         nodes = List.copyOf(nodes);
     }
 
-    /// Whether there is nothing in it.
+    /// Returns whether the store has only the root directory.
     public boolean isEmpty() {
         return nodes.size() <= 1;
     }
 
-    /// Reads both without changing them.
+    /// Reads the snapshot and the WAL without modifying them.
     ///
-    /// @param unixNanos the time from which what is left to live is counted
+    /// @param unixNanos the time from which remaining TTLs are computed
     public static V2StoreLoader read(Disk disk, Path snapDirectory, Path walDirectory, long unixNanos)
             throws IOException {
         var store = new V2Store();
@@ -51,7 +51,7 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
             }
             var replay = log.replay();
             for (var entry : replay.entries()) {
-                // The commit index is written late, but what the only voter has in its log is committed.
+                // The stored commit index can lag, but the whole log of a sole voter is committed.
                 if (entry.index() > replay.hardState().commit()
                         && !members.now()
                                 .confState()
@@ -70,7 +70,7 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
         return new V2StoreLoader(nodes(store, unixNanos), index, lastV3);
     }
 
-    /// True if it is about keys of v3, which are in the database.
+    /// Applies an entry to the store and the membership. Returns true for a v3 request, which is not applied here.
     static boolean apply(Entry entry, V2Store store, Members members, long unixNanos)
             throws InvalidProtocolBufferException, MalformedException, V2FormatException {
         switch (entry.type()) {
@@ -78,7 +78,7 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
                 var _ = members.apply(RaftCodec.decodeConfChange(entry.data()));
             }
             case CONF_CHANGE_V2 -> {
-                // Members don't matter to keys, and only clusters without keys of v2 change them so.
+                // Ignored: membership does not affect keys, and only clusters without v2 keys use ConfChangeV2.
             }
             case NORMAL -> {
                 switch (EntryPayload.decode(entry.data())) {

@@ -75,7 +75,7 @@ public final class ClusterPrinter {
                 });
     }
 
-    /// Formats the response to `downgrade validate`, `enable` or `cancel`, as `action` says.
+    /// Formats the response to `downgrade validate`, `enable` or `cancel`, as named by `action`.
     public static Printable downgrade(String action, DowngradeResponse answer) {
         return Printable.of(
                 answer, out -> out.line("Downgrade " + action + " success, cluster version " + answer.getVersion()));

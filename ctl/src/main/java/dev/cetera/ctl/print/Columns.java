@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/// Builds a [Table] column by column, so that each title stands beside its cell. Confined to one thread.
+/// Builds a [Table] column by column, so that each title is declared with its cell function. Confined to one thread.
 final class Columns<T> {
     private final List<String> titles = new ArrayList<>();
     private final List<Function<T, Object>> cells = new ArrayList<>();

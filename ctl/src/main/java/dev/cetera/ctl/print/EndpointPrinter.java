@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
 public final class EndpointPrinter {
     private EndpointPrinter() {}
 
-    /// How an endpoint does.
+    /// The result of an endpoint's health check.
     ///
-    /// @param error empty if it is healthy
+    /// @param error empty if the endpoint is healthy
     public record Health(String endpoint, Duration took, String error) {
         public boolean isGood() {
             return error.isEmpty();
@@ -73,7 +73,7 @@ public final class EndpointPrinter {
         return json.close().toString();
     }
 
-    /// What an endpoint says of itself.
+    /// An endpoint's status response.
     public record Status(String endpoint, StatusResponse answer) {}
 
     public static Printable status(List<Status> all, Output style) {
@@ -180,7 +180,7 @@ public final class EndpointPrinter {
         out.line("");
     }
 
-    /// The hash of what an endpoint stores.
+    /// An endpoint's `HashKV` response.
     public record Hash(String endpoint, HashKVResponse answer) {}
 
     public static Printable hashes(List<Hash> all, Output style) {

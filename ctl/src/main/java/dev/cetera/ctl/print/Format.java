@@ -2,7 +2,7 @@ package dev.cetera.ctl.print;
 
 import java.util.Optional;
 
-/// What `--write-out` asks for.
+/// The output formats of `--write-out`.
 public enum Format {
     SIMPLE,
     FIELDS,
@@ -10,7 +10,7 @@ public enum Format {
     PROTOBUF,
     TABLE;
 
-    /// By the name that the flag takes.
+    /// Returns the format for a value of `--write-out`.
     public static Optional<Format> named(String name) {
         return switch (name) {
             case "simple" -> Optional.of(SIMPLE);

@@ -6,10 +6,10 @@ import java.math.BigInteger;
 public final class HexIds {
     private HexIds() {}
 
-    /// `%016x` of a signed ID.
+    /// Formats a signed ID like Go's `%016x`.
     public static String lease(long id) {
         var digits = Long.toHexString(id);
-        // Go writes a negative number with its sign, which counts as a digit.
+        // Go prints a negative number with a sign, which counts toward the width.
         if (id < 0) {
             digits = BigInteger.valueOf(id).abs().toString(16);
             return "-" + "0".repeat(Math.max(0, 15 - digits.length())) + digits;
@@ -17,7 +17,7 @@ public final class HexIds {
         return "0".repeat(16 - digits.length()) + digits;
     }
 
-    /// `%16x` of an unsigned ID.
+    /// Formats an unsigned ID like Go's `%16x`.
     public static String padded(long id) {
         var digits = Long.toHexString(id);
         return " ".repeat(16 - digits.length()) + digits;

@@ -85,7 +85,7 @@ public final class JsonPrinter {
         return close();
     }
 
-    /// A message's fields, into an object that is open.
+    /// Appends a message's fields to the open object.
     public JsonPrinter fields(Message message) {
         var done = new java.util.HashSet<Object>();
         for (var field : message.getDescriptorForType().getFields()) {
@@ -155,7 +155,7 @@ public final class JsonPrinter {
         };
     }
 
-    /// `response_delete_range` is `ResponseDeleteRange` in Go.
+    /// Converts a proto name to its Go name, such as `response_delete_range` to `ResponseDeleteRange`.
     private static String goName(String name) {
         var out = new StringBuilder();
         for (var part : name.split("_", -1)) {

@@ -101,7 +101,7 @@ public final class KeyPrinter {
     }
 
     public static Printable watch(WatchResponse answer) {
-        // What goes between member and client alone is left out.
+        // Omit the protocol-level fields, such as the watch ID.
         var told = WatchResponse.newBuilder()
                 .setHeader(answer.getHeader())
                 .addAllEvents(answer.getEventsList())
@@ -136,7 +136,8 @@ public final class KeyPrinter {
     private static String json(WatchResponse answer) {
         List<String> events = new ArrayList<>();
         answer.getEventsList().forEach(event -> events.add(JsonPrinter.of(event)));
-        // A member said so of a compaction; all else that ends a watch without events is the client's own doing.
+        // In etcdctl, a compaction response comes from the server and has an empty event list. Other responses without
+        // events are created by the client and have a null list.
         var none = answer.getCompactRevision() != 0 ? "[]" : "null";
         return new JsonPrinter()
                 .open()

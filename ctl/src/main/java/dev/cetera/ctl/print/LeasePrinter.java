@@ -54,7 +54,7 @@ public final class LeasePrinter {
                 .withProtobuf(answer.getHeader()::toByteString);
     }
 
-    /// Whether the keys of a lease are told.
+    /// Whether a lease's attached keys are printed.
     public enum Keys {
         HIDDEN,
         SHOWN

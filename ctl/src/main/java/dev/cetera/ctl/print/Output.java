@@ -16,13 +16,13 @@ public final class Output {
     private final Pairs pairs;
     private final Version release;
 
-    /// How keys and values look.
+    /// The encoding of printed keys and values.
     public enum Bytes {
         RAW,
         HEX
     }
 
-    /// How much of a pair is shown.
+    /// Which parts of a key-value pair are printed.
     public enum Pairs {
         KEYS_AND_VALUES,
         VALUES
@@ -32,6 +32,8 @@ public final class Output {
         this(stream, bytes, pairs, Releases.DEFAULT);
     }
 
+    /// Creates an output.
+    ///
     /// @param release the etcdctl release whose columns and texts are printed
     public Output(PrintStream stream, Bytes bytes, Pairs pairs, Version release) {
         this.release = release;
@@ -53,22 +55,22 @@ public final class Output {
         return bytes == Bytes.HEX && has(feature);
     }
 
-    /// Writes a member or cluster ID in the format `fields`.
+    /// Writes a member or cluster ID in the `fields` format.
     void idField(String name, long id) {
         field(name, isHex(Feature.CTL_HEX_FIELDS) ? Long.toHexString(id) : Long.toUnsignedString(id));
     }
 
-    /// Writes a lease ID in the format `fields`.
+    /// Writes a lease ID in the `fields` format.
     void leaseField(String name, long id) {
         field(name, isHex(Feature.CTL_HEX_FIELDS) ? HexIds.lease(id) : id);
     }
 
-    /// The stream encodes it piece by piece: the JSON of a long list may fill most of the heap.
+    /// Writes a line. The stream encodes it incrementally, because the JSON of a long list may fill most of the heap.
     public void line(String text) {
         stream.println(text);
     }
 
-    /// A line of the format `fields`.
+    /// Writes a line in the `fields` format.
     public void field(String name, Object value) {
         line("\"" + name + "\" : " + value);
     }

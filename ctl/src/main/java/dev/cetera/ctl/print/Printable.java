@@ -16,12 +16,12 @@ public record Printable(
         @Nullable Table table,
         Supplier<String> json,
         @Nullable Supplier<ByteString> protobuf) {
-    /// Writes a result in one form.
+    /// Writes a result in one format.
     public interface Lines {
         void to(Output out);
     }
 
-    /// An answer's form that does not exist was asked for.
+    /// Signals that a result does not support the requested format.
     public static final class UnsupportedFormatException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -30,12 +30,12 @@ public record Printable(
         }
     }
 
-    /// What a member answered.
+    /// Returns a result for a response, with the simple, JSON and protobuf formats.
     public static Printable of(Message message, Lines simple) {
         return new Printable(simple, null, null, () -> JsonPrinter.of(message), message::toByteString);
     }
 
-    /// What a member answered with nothing but a header.
+    /// Returns a result for a response that has only a header.
     public static Printable headed(Message message, ResponseHeader header, String simple) {
         return of(message, out -> out.line(simple)).withFields(out -> header(out, header));
     }
@@ -56,9 +56,9 @@ public record Printable(
         return new Printable(simple, fields, table, json, bytes);
     }
 
-    /// Writes it in one form.
+    /// Writes the result in the given format.
     ///
-    /// @throws UnsupportedFormatException if it has no such form; nothing is written then
+    /// @throws UnsupportedFormatException if the format is not supported, in which case nothing is written
     public void print(Format format, Output out) throws UnsupportedFormatException {
         switch (format) {
             case SIMPLE -> simple.to(out);

@@ -10,9 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
-/// How far something has come, drawn over and over on one line of a terminal:
-/// ` 12 / 60 Booooooom                                   !  20.00% 48s`.
-/// Any thread may tell of progress; a thread of its own draws.
+/// A progress bar that is redrawn on one terminal line, such as `12 / 60 Booooooom !  20.00% 48s`. Any thread may
+/// report progress; a dedicated thread draws.
 public final class ProgressBar implements AutoCloseable {
     private static final long REDRAWN_MILLIS = 200;
     private static final long LONG_MILLIS = 500;
@@ -32,19 +31,21 @@ public final class ProgressBar implements AutoCloseable {
     /// When the progress bar is displayed.
     public enum Visibility {
         AT_ONCE,
-        /// What is done in a moment needs no bar.
+        /// Only after a delay, so that short operations show no bar.
         WHEN_IT_TAKES_LONG
     }
 
-    /// How much is left to do.
+    /// Whether the operation is still running.
     enum Stage {
         RUNNING,
         ENDED
     }
 
-    /// @param width of the terminal, in characters
-    /// @param total how much there is to do, above 0
-    /// @param unit how amounts are written
+    /// Starts the drawing thread.
+    ///
+    /// @param width the terminal width, in characters
+    /// @param total the total amount of work; must be positive
+    /// @param unit formats amounts
     public ProgressBar(PrintStream out, int width, Visibility when, long total, LongFunction<String> unit) {
         this.out = out;
         this.width = width;
@@ -77,7 +78,7 @@ public final class ProgressBar implements AutoCloseable {
         out.flush();
     }
 
-    /// Draws it a last time, and ends the line.
+    /// Stops the drawing thread. If the bar was shown, draws its final state and ends the line.
     @Override
     public void close() {
         ended.countDown();
@@ -94,7 +95,7 @@ public final class ProgressBar implements AutoCloseable {
         }
     }
 
-    /// One drawing. While it runs the time is what is left, at the speed so far; at the end what it took.
+    /// Renders the bar. The time is the estimated remainder while running, and the elapsed time at the end.
     static String line(long done, long total, LongFunction<String> unit, long nanos, Stage stage, int width) {
         var counters = " " + unit.apply(done) + " / " + unit.apply(total) + " ";
         var percent = String.format(Locale.ROOT, " %6.2f%%", 100.0 * done / total);

@@ -4,12 +4,12 @@ import com.google.protobuf.ByteString;
 
 /// Helpers for the ends of key ranges.
 public final class RangeEnds {
-    /// As an end none at all, as a key the first there can be.
+    /// A single zero byte: an unbounded range end, or the smallest possible key.
     public static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
 
     private RangeEnds() {}
 
-    /// The end of the range of all keys that begin with `prefix`.
+    /// Returns the range end that selects all keys with `prefix`.
     public static ByteString prefixEnd(ByteString prefix) {
         for (int i = prefix.size() - 1; i >= 0; i--) {
             if (prefix.byteAt(i) != (byte) 0xff) {

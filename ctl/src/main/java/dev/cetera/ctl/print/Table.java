@@ -5,21 +5,21 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// Rows under a header. Immutable.
+/// A table with a header row. Immutable.
 ///
-/// @param header in lower case or as it is; the drawing has it in capitals
+/// @param header the column titles, which are rendered in uppercase
 public record Table(List<String> header, List<List<String>> rows) {
     public Table {
         header = List.copyOf(header);
         rows = List.copyOf(rows);
     }
 
-    /// A line for each row, without the header.
+    /// Returns one comma-separated line per row, without the header.
     public List<String> simple() {
         return rows.stream().map(row -> String.join(", ", row)).toList();
     }
 
-    /// The characters of a frame. Each rule has its left end, its joint and its right end.
+    /// The border characters. Each horizontal rule is given as its left end, junction and right end.
     public enum Frame {
         ASCII("-", "|", "+++", "+++", "+++"),
         BOX("─", "│", "┌┬┐", "├┼┤", "└┴┘");
@@ -39,7 +39,7 @@ public record Table(List<String> header, List<List<String>> rows) {
         }
     }
 
-    /// With a frame: headers centred, cells to the right.
+    /// Renders the table with borders, centered titles and right-aligned cells.
     public String drawn(Frame frame) {
         var widths = new int[header.size()];
         for (int i = 0; i < widths.length; i++) {
@@ -53,7 +53,7 @@ public record Table(List<String> header, List<List<String>> rows) {
         for (int i = 0; i < widths.length; i++) {
             var title = header.get(i).toUpperCase(Locale.ROOT);
             int gap = widths[i] - title.length();
-            // The odd blank of a centred title stands behind it.
+            // If the padding is odd, the extra space goes to the right of the title.
             int right = gap - gap / 2;
             out.append(i == 0 ? bar + " " : " " + bar + " ")
                     .append(" ".repeat(gap - right))

@@ -28,7 +28,8 @@ import javax.net.ssl.SSLSocket;
 public final class ConnectionDiagnosis {
     private static final int LIMIT_MILLIS = 1000;
 
-    /// How HTTP/2 begins, with an empty SETTINGS frame. The answer is such a frame as well.
+    /// The HTTP/2 client connection preface with an empty SETTINGS frame. A server responds with its own SETTINGS
+    /// frame.
     private static final byte[] GREETING =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
@@ -44,9 +45,9 @@ public final class ConnectionDiagnosis {
         this.encryption = encryption;
     }
 
-    /// What is wrong and what may help; empty if a member answers, or nothing can be said.
+    /// Returns the problem and a possible remedy, or empty if a member responds or no diagnosis is possible.
     ///
-    /// @throws IllegalArgumentException if that is no endpoint, or the files for TLS can't be used
+    /// @throws IllegalArgumentException if the endpoint is malformed or the TLS files are unusable
     public static Optional<String> of(String endpoint, Target.Encryption encryption) {
         var endpointAddress = EndpointAddress.parse(endpoint);
         if (endpointAddress.isSocketFile()) {
@@ -55,8 +56,8 @@ public final class ConnectionDiagnosis {
         return new ConnectionDiagnosis(endpointAddress, encryption).trouble().map(trouble -> endpoint + ": " + trouble);
     }
 
-    /// What those have to say that come to an end in time. There is no limit for looking up a name, which takes
-    /// many seconds where name servers are dead.
+    /// Runs the diagnoses concurrently and returns the results that arrive within `limit`. DNS lookups have no
+    /// timeout of their own, and take many seconds if the name servers are down.
     public static List<String> within(Duration limit, List<Supplier<Optional<String>>> diagnoses)
             throws InterruptedException {
         var found = new ConcurrentSkipListSet<String>();
@@ -118,7 +119,7 @@ public final class ConnectionDiagnosis {
             } catch (SocketException | EOFException e) {
                 return Optional.of(ConnectFailures.WITHOUT_TLS);
             }
-            // Since TLS 1.3 a member tells only now what it thinks of the client's certificate.
+            // With TLS 1.3, a server rejects a client certificate only after the client's handshake has completed.
             return greeting(secure);
         }
     }
@@ -133,7 +134,7 @@ public final class ConnectionDiagnosis {
                 "https://, --cacert");
     }
 
-    /// A member says something in HTTP/2 when it is greeted in that way.
+    /// Sends the HTTP/2 preface and checks that the server responds with a SETTINGS frame.
     private Optional<String> greeting(Socket socket) throws IOException {
         try {
             socket.getOutputStream().write(GREETING);
@@ -147,7 +148,7 @@ public final class ConnectionDiagnosis {
         } catch (SSLException e) {
             return Optional.of(failures().aborted(String.valueOf(e.getMessage())));
         } catch (SocketException e) {
-            // Cut off: the same as an answer of another kind.
+            // Treat a connection reset like a response that is not HTTP/2.
         }
         return Optional.of(failures().closed());
     }

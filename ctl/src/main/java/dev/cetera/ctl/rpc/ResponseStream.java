@@ -10,15 +10,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The responses to one request on a stream, for a thread to poll. They are buffered up to a number of bytes, and then
-/// flow control holds the member back. Guarded by `this`.
+/// The responses of a streaming call, for a thread to poll. They are buffered up to a byte limit, after which flow
+/// control applies backpressure to the member. Guarded by `this`.
 public final class ResponseStream<A extends MessageLite> implements AutoCloseable {
     private static final long BUFFER_BYTES = 8 << 20;
 
-    /// What a parsed response is assumed to take besides its encoded size.
+    /// The estimated memory overhead of a parsed response beyond its encoded size.
     private static final int MESSAGE_BYTES = 512;
 
-    /// Responses that may arrive after the buffer is full.
+    /// The number of responses that may still arrive after the buffer is full.
     private static final int IN_FLIGHT = 4;
 
     /// A response, and the wall-clock time of its arrival.

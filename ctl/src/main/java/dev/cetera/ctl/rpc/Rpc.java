@@ -22,7 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Connections to a cluster. Every call waits for its answer; any thread may make one.
+/// The connections to a cluster. Calls block until their response arrives. Thread-safe.
 public final class Rpc implements AutoCloseable {
 
     private final Transport transport;
@@ -33,10 +33,10 @@ public final class Rpc implements AutoCloseable {
         this.threads = threads;
     }
 
-    /// Connects in the background; logs in before it returns, if there is a login.
+    /// Connects in the background. If the target has credentials, authenticates before returning.
     ///
-    /// @throws RpcException if the login fails
-    /// @throws IllegalArgumentException if an endpoint or a file of TLS is not good
+    /// @throws RpcException if authentication fails
+    /// @throws IllegalArgumentException if an endpoint or a TLS file is invalid
     public static Rpc to(Target target) {
         Preloader.transport();
         var threads = new ThreadPoolExecutor(
@@ -46,7 +46,7 @@ public final class Rpc implements AutoCloseable {
                 TimeUnit.MINUTES,
                 new SynchronousQueue<>(),
                 Thread.ofPlatform().name("rpc").daemon().factory(),
-                // What a call that nobody waits for any more still wants done when all is closed.
+                // Discard the callbacks of abandoned calls that arrive after close.
                 new ThreadPoolExecutor.DiscardPolicy());
         var rpc = new Rpc(new Transport(settings(target, threads)), threads);
         try {
@@ -94,10 +94,10 @@ public final class Rpc implements AutoCloseable {
         }
     }
 
-    /// Asks whichever endpoint is connected.
+    /// Calls any connected endpoint.
     ///
-    /// @param timeout null to wait as long as it takes
-    /// @throws RpcException if it ends without an answer
+    /// @param timeout null for no timeout
+    /// @throws RpcException if the call fails
     public <Q, A> A call(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, @Nullable Duration timeout) {
         return await(start(method, request, retryPolicy, new CallSettings(timeout, Map.of(), null)));
@@ -105,7 +105,7 @@ public final class Rpc implements AutoCloseable {
 
     /// Calls one endpoint.
     ///
-    /// @throws RpcException if it ends without an answer
+    /// @throws RpcException if the call fails
     public <Q, A> A callAt(String endpoint, MethodDescriptor<Q, A> method, Q request, @Nullable Duration timeout) {
         return await(start(method, request, RetryPolicy.ALWAYS, new CallSettings(timeout, Map.of(), endpoint)));
     }
@@ -158,7 +158,7 @@ public final class Rpc implements AutoCloseable {
         return await(result);
     }
 
-    /// Opens a stream that is not opened again when it breaks.
+    /// Opens a stream, which is not reopened after a failure.
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method, Map<String, String> metadata, StreamCall.Listener<Q, A> listener) {
         return transport.open(method, new CallSettings(null, metadata, null), null, listener);

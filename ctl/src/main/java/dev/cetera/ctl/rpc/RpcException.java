@@ -6,7 +6,7 @@ import dev.cetera.client.RefusedException;
 import dev.cetera.client.transport.CallFailure;
 import io.grpc.Status;
 
-/// A call that ended without an answer; the message is what etcd's own client says of it.
+/// Signals a failed call. The message matches that of etcd's Go client.
 public final class RpcException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -25,7 +25,7 @@ public final class RpcException extends RuntimeException {
         };
     }
 
-    /// The same words for a failure that the client told in its own types.
+    /// Returns the Go client's message for an exception from the client library.
     public static String told(EtcdException failure) {
         return switch (failure) {
             case RefusedException _, ConnectionException _ ->
@@ -40,7 +40,7 @@ public final class RpcException extends RuntimeException {
         return code == Status.Code.CANCELLED ? "Canceled" : goName(code.name());
     }
 
-    /// `NOT_FOUND` is `NotFound`.
+    /// Converts a status code to its Go name, such as `NOT_FOUND` to `NotFound`.
     private static String goName(String code) {
         var name = new StringBuilder();
         for (var part : code.split("_", -1)) {

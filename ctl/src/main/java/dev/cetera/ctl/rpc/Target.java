@@ -16,9 +16,9 @@ import java.util.Map;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// Which cluster to call, and how to get there.
+/// The endpoints of a cluster and the settings for connecting to them.
 ///
-/// @param login null to call without one
+/// @param login null to call without credentials
 /// @param token a token to send instead of logging in; empty for none
 public record Target(
         List<String> endpoints,
@@ -33,10 +33,10 @@ public record Target(
         endpoints = List.copyOf(endpoints);
     }
 
-    /// What TLS needs.
+    /// The TLS settings.
     ///
-    /// @param wanted whether also for endpoints whose scheme leaves it open
-    /// @param serverName what certificates must be good for; null for each endpoint's own name
+    /// @param wanted whether endpoints without a scheme also use TLS
+    /// @param serverName the name to verify server certificates against; null for each endpoint's host name
     public record Encryption(
             @Nullable Path authorities,
             @Nullable Path certificate,
@@ -51,18 +51,18 @@ public record Target(
         FOR_HTTPS
     }
 
-    /// Whether certificates are looked at.
+    /// Whether server certificates are verified.
     public enum Checks {
         ALL,
         NONE
     }
 
-    /// A client for it, logged in if there is a login.
+    /// Returns a client for this target, authenticated if there are credentials.
     public Client client() {
         return builder().connect();
     }
 
-    /// One that is connected; it fails when that takes longer.
+    /// Returns a connected client, or fails if connecting takes longer than `limit`.
     public Client connected(Duration limit) {
         return builder().dialTimeout(limit).waitUntilConnected().connect();
     }
@@ -87,7 +87,8 @@ public record Target(
         return builder;
     }
 
-    /// TLS for all endpoints but those that say `http://`, as soon as one of them asks for it; null for cleartext.
+    /// Returns the TLS context, or null for cleartext. If any endpoint requires TLS, it applies to all except
+    /// `http://` endpoints.
     public @Nullable SSLContext security() {
         boolean wanted = encryption.wanted() == TlsMode.UNLESS_HTTP
                 || endpoints.stream().map(EndpointAddress::parse).anyMatch(EndpointAddress::secure);
@@ -132,7 +133,7 @@ public record Target(
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, lower);
     }
 
-    /// Returns a copy with these credentials alone, or with none.
+    /// Returns a copy with these credentials, or none if null, and without a token.
     public Target as(TransportConfig.@Nullable Login other) {
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, other, "", limits);
     }

@@ -31,12 +31,12 @@ public final class CommandException extends Exception {
         return new CommandException(ExitCode.BAD_ARGUMENTS, message);
     }
 
-    /// One whose reasons were printed already.
+    /// Returns an exception for a failure that has already been printed.
     public static CommandException told(ExitCode exit) {
         return new CommandException(exit);
     }
 
-    /// A failure of a child process, whose exit code becomes this program's.
+    /// Returns an exception for a failed child process, whose exit code becomes this program's.
     public static CommandException ofChild(Exec.Outcome outcome) {
         return new CommandException(ExitCode.ERROR, outcome.code(), outcome.failure());
     }

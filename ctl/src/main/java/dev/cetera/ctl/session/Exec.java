@@ -9,15 +9,15 @@ import java.util.Map;
 
 /// Runs the child processes of commands. They share this process's output streams.
 public final class Exec {
-    /// `LC_ALL` as it was for `bin/ceteractl`, which sets another for Java.
+    /// The variable in which `bin/ceteractl` saves the user's `LC_ALL` before overriding it for Java.
     private static final String LOCALE = "CETERA_LC_ALL";
 
-    /// What Java adds to the number of a signal that ended a program.
+    /// The offset that Java adds to the signal number in the exit code of a killed process.
     private static final int SIGNALED = 128;
 
     private Exec() {}
 
-    /// As Go calls those that end programs.
+    /// Returns Go's name for a terminating signal.
     private static String signal(int number) {
         return switch (number) {
             case 1 -> "hangup";
@@ -33,7 +33,7 @@ public final class Exec {
         };
     }
 
-    /// The user's own locale again.
+    /// Restores the user's `LC_ALL` in a child's environment.
     private static void restoreLocale(Map<String, String> environment) {
         var locale = environment.remove(LOCALE);
         if (locale == null) {
@@ -52,7 +52,7 @@ public final class Exec {
     /// @param failure empty on success, and otherwise a text such as `exit status 1`
     public record Outcome(int code, String failure) {}
 
-    /// Runs a program to its end.
+    /// Runs a program and waits for it to exit.
     public static Outcome run(Session session, List<String> command, Map<String, String> more)
             throws InterruptedException {
         session.terminal().out().flush();
@@ -70,7 +70,8 @@ public final class Exec {
     ///
     /// @throws IOException with Go's message, if it cannot be started
     public static Process start(List<String> command, Map<String, String> more) throws IOException {
-        // Java passes on nothing but text, and puts question marks for the rest, which are patterns for a shell.
+        // Java passes only text as arguments and would replace other bytes with question marks, which a shell treats as
+        // wildcards.
         var builder = new ProcessBuilder(command.stream().map(RawText::text).toList())
                 .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)

@@ -4,11 +4,11 @@ package dev.cetera.ctl.session;
 public enum ExitCode {
     SUCCESS(0),
     ERROR(1),
-    /// There is no connection, or the login was refused.
+    /// The connection or authentication failed.
     BAD_CONNECTION(2),
-    /// What was typed into a transaction or a watch, or a file, is not good.
+    /// The input of a transaction or watch, or a file, is invalid.
     INVALID_INPUT(3),
-    /// A flag's value that is not supported.
+    /// A flag has an unsupported value.
     BAD_FEATURE(4),
     INTERRUPTED(5),
     IO(6),
@@ -17,7 +17,7 @@ public enum ExitCode {
     /// `cluster doctor` has found something unsafe.
     DOCTOR_UNSAFE(11),
     BAD_ARGUMENTS(128),
-    /// Nobody reads what it prints. Shells show the same of a program that SIGPIPE has ended.
+    /// Standard output is closed. Shells report the same code for a process killed by SIGPIPE.
     UNREAD(141);
 
     private final int code;

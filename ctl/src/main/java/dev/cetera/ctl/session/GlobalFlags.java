@@ -67,7 +67,7 @@ public final class GlobalFlags {
                 .toList();
     }
 
-    /// Sets from the environment what the command line has not.
+    /// Applies environment variables to the flags that the command line does not set.
     public static void fromEnvironment(Flags flags, Map<String, String> environment, Warnings warnings) {
         if (!flags.accepts("endpoints")) {
             return; // etcdutl reads no variables
@@ -83,7 +83,7 @@ public final class GlobalFlags {
                 warnings.warn("recognized environment variable " + variable + ", but unused: shadowed by"
                         + " corresponding flag");
             } else {
-                // A value that is none is left alone, as etcdctl does.
+                // An invalid value is ignored, as in etcdctl.
                 var _ = flags.preset(flag, value);
             }
         }
@@ -94,13 +94,13 @@ public final class GlobalFlags {
         });
     }
 
-    /// The flag that etcdctl lacks has its own prefix, because etcdctl warns of `ETCDCTL_*` variables that it does not
-    /// know.
+    /// Returns a flag's environment variable. `--output-release` has its own prefix, because etcdctl warns about
+    /// unknown `ETCDCTL_*` variables.
     private static String variable(Flag flag) {
         return flag.variable(flag.name().equals(OUTPUT_RELEASE) ? "CETERACTL_" : PREFIX);
     }
 
-    /// Returns the etcdctl release whose output is wanted.
+    /// Returns the etcdctl release whose output is selected.
     static Version outputRelease(Flags flags) throws CommandException {
         var name = flags.text(OUTPUT_RELEASE);
         var release = name.isEmpty() ? Releases.DEFAULT : Releases.named(name);
@@ -115,12 +115,12 @@ public final class GlobalFlags {
 
     private static final List<String> OTHERS = List.of("ETCDCTL_API", "ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
 
-    /// Takes a warning about the environment.
+    /// Receives warnings about environment variables.
     public interface Warnings {
         void warn(String text);
     }
 
-    /// All values as variables of the environment, but no password.
+    /// Returns all flag values as environment variable assignments, with passwords and tokens omitted.
     static List<String> told(Flags flags) {
         return ALL.stream()
                 .sorted(Comparator.comparing(Flag::name))
@@ -142,7 +142,7 @@ public final class GlobalFlags {
         };
     }
 
-    /// Asks for the password if there is only a name.
+    /// Returns the connection settings. Prompts for the password if `--user` has only a name.
     static Target target(Flags flags, PasswordPrompt passwordPrompt) throws IOException, CommandException {
         var token = flags.text("auth-jwt-token");
         return new Target(
@@ -225,8 +225,8 @@ public final class GlobalFlags {
         return Path.of(path);
     }
 
-    /// Returns the credentials of a pair of flags; null without a user. With a password, the whole of `user` is the
-    /// name.
+    /// Returns the credentials for a user flag and a password flag, or null if there is no user. If `password` is
+    /// set, all of `user` is the name.
     public static TransportConfig.@Nullable Login login(String user, String password, PasswordPrompt passwordPrompt)
             throws IOException {
         if (user.isEmpty()) {

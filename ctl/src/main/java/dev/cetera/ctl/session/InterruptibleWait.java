@@ -10,13 +10,13 @@ import java.util.concurrent.Semaphore;
 public final class InterruptibleWait {
     private InterruptibleWait() {}
 
-    /// What ended a wait.
+    /// The reason that a wait ended.
     public enum End {
         SIGNAL,
         LOST
     }
 
-    /// Until a signal comes, which may have been before this, or `lost` is done.
+    /// Waits until a signal arrives or `lost` completes. Returns immediately if a signal has already arrived.
     public static End untilSignalOr(CompletableFuture<?> lost) {
         var end = new CompletableFuture<End>();
         try (var _ = Signals.on(() -> end.complete(End.SIGNAL))) {
@@ -29,12 +29,13 @@ public final class InterruptibleWait {
         }
     }
 
-    /// Something that may take long.
+    /// A blocking operation.
     public interface Step<T> {
         T take() throws CommandException, IOException, InterruptedException;
     }
 
-    /// Does what a signal interrupts. It interrupts nothing after that: then the thread has things to give back.
+    /// Runs a step that a signal interrupts. The thread is never interrupted after the step, so that it can release
+    /// its resources.
     public static <T> T interruptibly(Step<T> what) throws CommandException, IOException, InterruptedException {
         var self = Thread.currentThread();
         var mayInterrupt = new Semaphore(1);
@@ -53,8 +54,8 @@ public final class InterruptibleWait {
         }
     }
 
-    /// Does what must not be left half done: a signal ends the program only after it. It is not begun if one has come
-    /// already.
+    /// Runs a step that must complete: a signal ends the process only afterward. The step is not started if a
+    /// signal has already arrived.
     public static <T> T undisturbed(Step<T> what) throws CommandException, IOException, InterruptedException {
         var done = new Semaphore(0);
         var signals = Signals.on(done::acquireUninterruptibly);

@@ -16,7 +16,7 @@ public final class PasswordPrompt {
     public String ask(String prompt) throws IOException {
         var console = terminal.console().get();
         if (console.isPresent()) {
-            // If the JVM takes a signal, this leaves a terminal that shows what is typed next.
+            // With a shutdown hook open, the JVM handles signals and restores terminal echo on exit.
             try (var _ = Signals.last(() -> {})) {
                 var typed = console.get().readPassword("%s", prompt);
                 return typed == null ? "" : new String(typed);
@@ -29,9 +29,10 @@ public final class PasswordPrompt {
         return line;
     }
 
-    /// Somebody may be typing all the same: if only the output goes elsewhere there is no console either.
+    /// Reads a line with echo off. The input may be a terminal even without a console, which Java also withholds if
+    /// only the output is redirected.
     private String unseen() throws IOException {
-        // A signal too must leave a terminal that shows what is typed next.
+        // Restore echo on a signal too.
         var signals = Signals.last(() -> terminal.echo().accept(Terminal.Echo.ON));
         try {
             terminal.echo().accept(Terminal.Echo.OFF);
@@ -42,7 +43,7 @@ public final class PasswordPrompt {
         }
     }
 
-    /// A new password, typed twice.
+    /// Prompts for a new password and its confirmation.
     public String choose(String user) throws IOException, CommandException {
         var password = ask("Password of " + user + ": ");
         if (password.isEmpty()) {
@@ -54,7 +55,7 @@ public final class PasswordPrompt {
         return password;
     }
 
-    /// The first word of the input.
+    /// Reads a line of standard input and returns its first word.
     public String word() throws IOException {
         var line = line(terminal.in()).strip();
         int end = 0;

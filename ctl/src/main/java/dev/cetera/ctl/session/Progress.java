@@ -2,7 +2,7 @@ package dev.cetera.ctl.session;
 
 /// Receives the progress of a long-running command.
 public interface Progress extends AutoCloseable {
-    /// Nobody looks on.
+    /// Discards all progress.
     Progress UNSEEN = new Progress() {
         @Override
         public void add(long more) {}

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// The context of one command invocation: its arguments, flags, terminal and connections. The connections close with
 /// the session. Confined to the thread that runs the command.
 public final class Session implements AutoCloseable {
-    /// What errors say when no member answered.
+    /// The error messages that indicate that no member responded.
     private static final List<String> UNANSWERED = List.of("context deadline exceeded", "unhealthy cluster");
 
     private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
@@ -53,16 +53,16 @@ public final class Session implements AutoCloseable {
     private @Nullable Target target;
     private Version outputRelease = Releases.DEFAULT;
 
-    /// A run of the line's command.
+    /// Creates a session for a parsed command line.
     ///
-    /// @param arguments the line before it was read
+    /// @param arguments the unparsed command line
     public Session(CommandLine<Session> line, List<String> arguments, Terminal terminal) {
         this.line = line;
         this.arguments = List.copyOf(arguments);
         this.terminal = terminal;
     }
 
-    /// Completes the flags from the environment. Called once, before the command runs.
+    /// Applies environment variables to the flags. Called once, before the command runs.
     public void readEnvironment(GlobalFlags.Warnings warnings) throws CommandException {
         GlobalFlags.fromEnvironment(flags(), terminal.environment(), warnings);
         outputRelease = GlobalFlags.outputRelease(flags());
@@ -82,12 +82,12 @@ public final class Session implements AutoCloseable {
         return line.flags();
     }
 
-    /// As [RawText].
+    /// Returns the positional arguments as [RawText].
     public List<String> words() {
         return line.words();
     }
 
-    /// A word that is no key or value.
+    /// Returns a positional argument as ordinary text. Not for keys or values, which may be binary.
     public String word(int index) {
         return RawText.text(line.words().get(index));
     }
@@ -108,7 +108,7 @@ public final class Session implements AutoCloseable {
         return new PasswordPrompt(terminal);
     }
 
-    /// How long short commands may take.
+    /// Returns the timeout for short commands.
     public Duration timeout() {
         return flags().duration("command-timeout");
     }
@@ -132,9 +132,9 @@ public final class Session implements AutoCloseable {
         terminal.err().println(line);
     }
 
-    /// A bar for something long, for who looks on: there is none if the output is no terminal.
+    /// Returns a progress bar, which is displayed only if the output is a terminal.
     ///
-    /// @param unit how amounts are written
+    /// @param unit formats amounts
     public Progress progress(ProgressBar.Visibility when, long total, LongFunction<String> unit) {
         if (terminal.console().get().isEmpty()) {
             return Progress.UNSEEN;
@@ -153,7 +153,7 @@ public final class Session implements AutoCloseable {
         };
     }
 
-    /// As [Terminal#log]; only people read it.
+    /// Logs an informational line with [Terminal#log]. Scripts are not expected to parse it.
     public void log(String text) {
         terminal.log('I', text);
     }
@@ -168,13 +168,13 @@ public final class Session implements AutoCloseable {
         } catch (Printable.UnsupportedFormatException e) {
             throw new CommandException(ExitCode.BAD_FEATURE, e.getMessage());
         }
-        // Java ignores SIGPIPE, and a stream that prints keeps its errors to itself.
+        // Java ignores SIGPIPE, and PrintStream swallows write errors.
         if (terminal.out().checkError()) {
             throw CommandException.told(ExitCode.UNREAD);
         }
     }
 
-    // ---- the cluster ----
+    // Cluster access
 
     public Target target() throws CommandException, IOException {
         if (target == null) {
@@ -186,7 +186,7 @@ public final class Session implements AutoCloseable {
             if (target.endpoints().isEmpty()) {
                 throw new CommandException(ExitCode.BAD_CONNECTION, "etcdclient: no available endpoints");
             }
-            // What can't be printed is not asked for.
+            // Validate the output format before sending any request.
             var _ = format();
         }
         return target;
@@ -207,7 +207,8 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// Tries without credentials first, because logging in needs a quorum. Recent etcd releases demand a user.
+    /// Lists the members, first without credentials, because authentication needs a quorum. Recent etcd releases
+    /// require a user.
     private MemberListResponse members() throws CommandException, IOException {
         var method = ClusterGrpc.getMemberListMethod();
         var request = MemberListRequest.getDefaultInstance();
@@ -221,7 +222,7 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// The cluster that the flags name.
+    /// Returns the connection to the cluster that the flags specify, creating it on first use.
     public Rpc rpc() throws CommandException, IOException {
         if (rpc == null) {
             rpc = connect(target());
@@ -229,7 +230,7 @@ public final class Session implements AutoCloseable {
         return rpc;
     }
 
-    /// Another connection; it too ends with this.
+    /// Opens an additional connection, which closes with the session.
     public Rpc connect(Target to) throws CommandException {
         try {
             var made = Rpc.to(to);
@@ -242,19 +243,20 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// The client that knows watches, leases and locks, for the same cluster.
+    /// Opens a client for the same cluster, for watches, leases and locks.
     public Client client() throws CommandException, IOException {
         return client(target());
     }
 
-    /// As [#client()], for what would wait for an endpoint without end.
+    /// Like [#client()], but waits a limited time for a connection. For operations that would otherwise wait
+    /// indefinitely.
     public Client connected() throws CommandException, IOException {
         var dialing = flags().duration("dial-timeout");
         var limit = dialing.compareTo(timeout()) > 0 ? dialing : timeout();
         return client(target(), to -> to.connected(limit));
     }
 
-    /// Another client; it too ends with this.
+    /// Opens a client for another target. It closes with the session.
     public Client client(Target to) throws CommandException {
         return client(to, Target::client);
     }
@@ -272,7 +274,8 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// Why endpoints can't be reached, a line each, for a run that failed because it got no answer.
+    /// Returns one diagnosis per unreachable endpoint if the command failed for lack of a response, and otherwise
+    /// an empty list.
     public List<String> troubles(CommandException failure) throws InterruptedException {
         var message = String.valueOf(failure.getMessage());
         if (UNANSWERED.stream().noneMatch(message::contains)) {
@@ -287,23 +290,24 @@ public final class Session implements AutoCloseable {
         return ConnectionDiagnosis.within(DIAGNOSIS_LIMIT, diagnoses);
     }
 
-    /// Done when the run ends.
+    /// Registers an action to run when the session closes.
     public void atEnd(Runnable last) {
         open.add(last);
     }
 
-    /// Asks for what may be asked twice.
+    /// Makes an idempotent call, which may be retried.
     public <Q, A> A ask(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
         return call(method, request, RetryPolicy.ALWAYS, timeout(), ExitCode.ERROR);
     }
 
-    /// Has something done, not twice.
+    /// Makes a non-idempotent call, which is retried only if it was not sent.
     public <Q, A> A order(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
         return call(method, request, RetryPolicy.IF_NOT_SENT, timeout(), ExitCode.ERROR);
     }
 
-    /// Uses the given timeout, or none if it is null.
-    /// @param ifFails how the program ends if it fails
+    /// Makes a call with the given timeout, or none if it is null.
+    ///
+    /// @param ifFails the exit code if the call fails
     public <Q, A> A call(
             MethodDescriptor<Q, A> method,
             Q request,
@@ -318,7 +322,7 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    // ---- arguments ----
+    // Arguments
 
     /// Returns whether a `--consistency` value asks for a serializable read.
     public static boolean isSerializable(String consistency) throws CommandException {

@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 public final class Signals implements AutoCloseable {
     private static final long TIDY_SECONDS = 10;
 
-    /// What the JVM does at each signal; empty while it does so.
+    /// The JVM's own handlers by signal name, saved while the OS default action is installed. Empty while the JVM
+    /// handles the signals.
     private static final Map<String, Object> PUT_ASIDE = new HashMap<>();
 
     private final Thread hook;
@@ -27,12 +28,11 @@ public final class Signals implements AutoCloseable {
         this.outermost = !PUT_ASIDE.isEmpty();
     }
 
-    /// From now on the program dies of a signal, as those do that take none. The JVM would exit with a code: a
-    /// shell then goes on with its script after Ctrl-C, and systemd counts a service that it has stopped as
-    /// failed.
+    /// Restores the OS default action, so that a signal kills the process. The JVM would instead exit with a code,
+    /// after which a shell continues its script despite Ctrl-C and systemd marks a stopped service as failed.
     public static void endProgram() {
         if (ProcessHandle.current().pid() == 1) {
-            return; // as in a container: no signal kills the first process, it has to exit
+            return; // PID 1, as in a container, ignores the default action and must exit by itself
         }
         try {
             var byDefault = Objects.requireNonNull(
@@ -41,7 +41,7 @@ public final class Signals implements AutoCloseable {
                 PUT_ASIDE.put(signal, handle(signal, byDefault));
             }
         } catch (ReflectiveOperationException e) {
-            return; // it was started with -Xrs, and has left them alone
+            return; // with -Xrs, the JVM has installed no handlers
         }
     }
 
@@ -56,9 +56,9 @@ public final class Signals implements AutoCloseable {
         PUT_ASIDE.clear();
     }
 
-    /// By reflection, because the compiler warns of naming these classes.
+    /// Installs a signal handler. Uses reflection because referencing `sun.misc` causes compiler warnings.
     ///
-    /// @return what has handled it before
+    /// @return the previous handler
     private static Object handle(String signal, Object handler) throws ReflectiveOperationException {
         var signalType = Class.forName("sun.misc.Signal");
         var handlerType = Class.forName("sun.misc.SignalHandler");
@@ -67,9 +67,9 @@ public final class Signals implements AutoCloseable {
                 signalType.getMethod("handle", signalType, handlerType).invoke(null, named, handler));
     }
 
-    /// Runs `then` when a signal comes, as long as this is open. After that the program has some time to tidy up.
+    /// Runs `then` if a signal arrives while the result is open, and then allows a grace period for cleanup.
     ///
-    /// @throws CanceledException if a signal has come already
+    /// @throws CanceledException if a signal has already arrived
     static Signals on(Runnable then) {
         return last(() -> {
             then.run();
@@ -81,14 +81,14 @@ public final class Signals implements AutoCloseable {
         });
     }
 
-    /// Leaves time to tidy up, whatever is being done when a signal comes.
+    /// Allows a grace period for cleanup if a signal arrives while the result is open.
     ///
-    /// @throws CanceledException if one has come already
+    /// @throws CanceledException if a signal has already arrived
     public static Signals leaveTime() {
         return on(() -> {});
     }
 
-    /// The same for what is the last to be done: the JVM ends the program right after it.
+    /// Like [#on], but without a grace period: the JVM exits as soon as `then` returns.
     static Signals last(Runnable then) {
         var signals = new Signals(then);
         leaveToJvm();
@@ -106,7 +106,7 @@ public final class Signals implements AutoCloseable {
             try {
                 var _ = Runtime.getRuntime().removeShutdownHook(hook);
             } catch (IllegalStateException e) {
-                return; // a signal came just now: the program is ending, and the next that waits is told so
+                return; // shutdown has just begun; the next wait reports the signal
             }
             if (outermost) {
                 endProgram();

@@ -33,15 +33,15 @@ public record Terminal(
         environment = Map.copyOf(environment);
     }
 
-    /// A line on the error stream as members log, after all that was printed before it.
+    /// Writes a line to standard error in the server's log format, after flushing standard output.
     ///
-    /// @param level its letter
+    /// @param level the letter of the log level
     public void log(char level, String text) {
         out.flush();
         err.println(LOGGED.format(LocalDateTime.now(ZoneId.systemDefault())) + " " + level + " | " + text);
     }
 
-    /// Whether a terminal shows what is typed.
+    /// Whether the terminal echoes input.
     public enum Echo {
         ON,
         OFF

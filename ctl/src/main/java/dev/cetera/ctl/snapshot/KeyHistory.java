@@ -51,7 +51,7 @@ public final class KeyHistory {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
             long upTo = revision > 0 ? revision : newest.get();
-            // The rules are those of KvHash: a compacted row counts only if it is a key's current one.
+            // As in KvHash, a compacted row is hashed only if it is its key's current one.
             var live = live(tx, file, upTo);
             var kept = Set.copyOf((live.isEmpty() ? live(tx, file, compacted) : live).values());
             var crc = new CRC32C();
@@ -84,7 +84,7 @@ public final class KeyHistory {
         return live;
     }
 
-    /// Reports the rows up to a revision.
+    /// Passes the rows up to revision `upTo` to `rows`.
     public static void scan(ReadTx tx, Path file, long upTo, Rows rows) throws IOException {
         var bucket = tx.bucket(Bucket.KEY.bytes());
         if (bucket == null) {
@@ -123,7 +123,7 @@ public final class KeyHistory {
         return Math.max(compaction(tx, MetaKey.SCHEDULED_COMPACTION), compaction(tx, MetaKey.FINISHED_COMPACTION));
     }
 
-    /// Returns -1 if there was no such compaction.
+    /// Returns the revision of the scheduled or finished compaction, or -1 if there is none.
     private static long compaction(ReadTx tx, MetaKey which) throws IOException {
         var meta = tx.bucket(Bucket.META.bytes());
         var stored = meta == null ? null : meta.get(which.bytes());

@@ -31,23 +31,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Makes the directories of a member of a new cluster that begins with a snapshot's keys. Its log begins with
-/// the changes that make the cluster, all committed and covered by a raft snapshot, so that any etcd can start
-/// on it.
+/// Creates the data directory of a new cluster's member from a snapshot. The WAL starts with the configuration changes
+/// that bootstrap the cluster, all committed and covered by a raft snapshot, so that any etcd release can start on it.
 ///
-/// @param walDirectory may lie elsewhere
-/// @param revisionBump how much to raise the revision, which then also counts as compacted; 0 to leave it
+/// @param walDirectory may be outside the data directory
+/// @param revisionBump the amount by which to raise the revision, which is then marked as compacted; 0 to leave it
+///     unchanged
 public record Restore(
         Disk disk, Path snapDirectory, Path walDirectory, Resolved founding, long memberId, long revisionBump) {
     private static final long TERM = 1;
 
-    /// The file, already in its place as `db`, becomes one of the new cluster.
+    /// Converts the backend, which must already be in place as `db`, for the new cluster and writes the WAL.
     public void run() throws IOException {
         adopt();
         writeLog();
     }
 
-    /// The old cluster's members are none of the new one, and its log is not the new one's either.
+    /// Replaces the old cluster's membership and consistent index, which do not apply to the new cluster.
     private void adopt() throws IOException {
         // Opening an empty or zeroed file for writing would turn it into an empty database.
         Bolt.view(disk, snapDirectory.resolve("db")).close();
@@ -61,7 +61,7 @@ public record Restore(
         }
     }
 
-    /// Gives a backend the members of a new cluster, and a position in that cluster's log.
+    /// Sets a backend's members, consistent index and term to those of a new cluster.
     public static void resetCluster(WriteTx tx, List<Member> members, long index, long term) throws IOException {
         clear(bucket(tx, Bucket.MEMBERS));
         clear(bucket(tx, Bucket.MEMBERS_REMOVED));
@@ -71,7 +71,7 @@ public record Restore(
         }
         var meta = bucket(tx, Bucket.META);
         meta.put(MetaKey.CONSISTENT_INDEX.bytes(), bigEndian(index));
-        // These two keys mark a backend as one of etcd 3.5 or later, so an older snapshot does not get them.
+        // These two keys mark a backend as etcd 3.5 or later, so they are not added to an older snapshot.
         if (meta.get(MetaKey.TERM.bytes()) != null) {
             meta.put(MetaKey.TERM.bytes(), bigEndian(term));
             meta.put(MetaKey.CONF_STATE.bytes(), utf8(confStateJson(members)));
@@ -84,7 +84,8 @@ public record Restore(
                 .collect(Collectors.joining(",", "{\"voters\":[", "],\"auto_leave\":false}"));
     }
 
-    /// As etcd does it: a row without a key-value record holds the new revision, and the first start compacts to it.
+    /// Raises the revision as etcd does: a row without a key-value record holds the new revision, and the first
+    /// start compacts to it.
     private void bumpRevision(WriteTx tx) throws IOException {
         var keys = bucket(tx, Bucket.KEY);
         var meta = bucket(tx, Bucket.META);

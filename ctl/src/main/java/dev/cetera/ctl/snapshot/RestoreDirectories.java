@@ -26,7 +26,7 @@ public final class RestoreDirectories implements AutoCloseable {
 
     private boolean published;
 
-    /// Both directories must be [vacant][#isVacant].
+    /// Creates an instance for two directories, which must both be [vacant][#isVacant].
     public RestoreDirectories(Disk disk, Path dataDirectory, Path walDirectory) {
         this.disk = disk;
         this.member = dataDirectory.toAbsolutePath().resolve("member");
@@ -61,7 +61,7 @@ public final class RestoreDirectories implements AutoCloseable {
         return wal;
     }
 
-    /// Gives the member directory its name, durably.
+    /// Durably renames the member directory to its final name.
     public void publish() throws IOException {
         for (var directory : created) {
             disk.syncDirectory(directory.resolve(".."));

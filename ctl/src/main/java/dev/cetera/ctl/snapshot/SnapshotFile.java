@@ -18,10 +18,10 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.function.LongConsumer;
 
-/// A file as `snapshot save` writes it: a database, and behind it a hash of what stands before. One that was
-/// copied from a member's directory has no hash.
+/// The file format of `snapshot save`: a backend followed by its SHA-256 hash. A file copied from a data directory has
+/// no hash.
 public final class SnapshotFile {
-    /// Of directories: nobody but the owner reads what members keep.
+    /// Owner-only permissions for a member's directories.
     public static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
@@ -31,18 +31,18 @@ public final class SnapshotFile {
 
     private SnapshotFile() {}
 
-    /// Whether a file of so many bytes ends with a hash.
+    /// Returns whether a file of this size ends with a hash.
     public static boolean hasHash(long bytes) {
         return bytes % SECTOR == HASH_BYTES;
     }
 
-    /// Whether the hash is looked at.
+    /// Whether the hash is verified.
     public enum Checks {
         HASH,
         NONE
     }
 
-    /// The hash is not there.
+    /// Signals that a snapshot has no hash.
     public static final class MissingHashException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -51,7 +51,7 @@ public final class SnapshotFile {
         }
     }
 
-    /// The hash is that of something else.
+    /// Signals that a snapshot's hash does not match its contents.
     public static final class WrongHashException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -68,9 +68,9 @@ public final class SnapshotFile {
         }
     }
 
-    /// Copies the database alone, and then checks it.
+    /// Copies a snapshot, strips the hash from the copy, and verifies it according to `checks`.
     ///
-    /// @param progress told how many bytes more were copied
+    /// @param progress receives the size of each copied chunk
     public static void copy(Path from, Path to, Checks checks, LongConsumer progress)
             throws IOException, MissingHashException, WrongHashException {
         copy(from, to, progress);
@@ -146,7 +146,7 @@ public final class SnapshotFile {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e); // every Java has it
+            throw new IllegalStateException(e); // every JDK provides SHA-256
         }
     }
 }

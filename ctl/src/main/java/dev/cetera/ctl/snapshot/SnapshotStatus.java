@@ -13,19 +13,19 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/// What a snapshot file holds.
+/// The status of a snapshot file.
 ///
-/// @param hash of all names, keys and values of all buckets
-/// @param revision of the last change in it
-/// @param totalKeys entries of all buckets
-/// @param totalSize bytes of its pages
+/// @param hash the checksum of the names, keys and values of all buckets
+/// @param revision the revision of the last change
+/// @param totalKeys the number of entries in all buckets
+/// @param totalSize the size of all pages, in bytes
 /// @param storageVersion such as `3.6.0`; empty for files of older releases
 public record SnapshotStatus(long hash, long revision, long totalKeys, long totalSize, String storageVersion) {
     private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);
 
-    /// Reads it through, once every page was found to be sound.
+    /// Checks the integrity of all pages and then computes the status.
     ///
-    /// @throws CorruptionException if some page is not
+    /// @throws IOException if the file cannot be read or is corrupt
     public static SnapshotStatus of(Disk disk, Path file) throws IOException {
         try (var tx = Bolt.view(disk, file)) {
             var wrong = tx.check();

@@ -64,7 +64,7 @@ final class BackupCommand {
     /// Takes the backend's lock, which a running member holds, without changing the file.
     private static Closeable lock(V2Session session, Disk disk, Path backend) throws IOException, InterruptedException {
         for (boolean first = true; ; first = false) {
-            // Opened anew each time, because defragmentation replaces the file.
+            // Reopen on each attempt, because defragmentation replaces the file.
             var file = disk.open(backend, OpenMode.READ);
             if (file.tryLock(LockKind.FLOCK)) {
                 return file;

@@ -20,7 +20,7 @@ final class ExitException extends IOException {
         this.code = code;
     }
 
-    /// In the form of the key commands, which also repeats the error of each endpoint.
+    /// Returns an error in the format of the key commands, which also lists the error of each endpoint.
     static ExitException error(int code, IOException cause) {
         var details = cause instanceof V2Client.UnavailableException unavailable ? "\n" + unavailable.details() : "";
         return new ExitException(code, "Error:  " + cause.getMessage() + details);

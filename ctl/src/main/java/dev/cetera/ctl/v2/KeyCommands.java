@@ -81,7 +81,7 @@ final class KeyCommands {
 
     private KeyCommands() {}
 
-    /// Connects first, because etcdctl reports an unreachable cluster before a missing key.
+    /// Returns the key argument. Connects first, because etcdctl reports an unreachable cluster before a missing key.
     static String key(V2Session session) throws IOException, InterruptedException {
         var _ = session.client();
         if (session.arguments().isEmpty()) {

@@ -41,6 +41,8 @@ record KeyResult(String action, Node node, @Nullable Node prevNode, String index
             @Nullable String cause,
             long index) {}
 
+    /// Parses a response.
+    ///
     /// @throws IOException if the response is an error
     static KeyResult of(V2Response response) throws IOException {
         var body = response.json(Body.class);
@@ -74,7 +76,7 @@ record KeyResult(String action, Node node, @Nullable Node prevNode, String index
         }
     }
 
-    /// As Go's client encodes a node, which differs from the server's form.
+    /// Encodes a node as Go's client does, which differs from the server's encoding.
     private static String json(@Nullable Node node) {
         if (node == null) {
             return "null";

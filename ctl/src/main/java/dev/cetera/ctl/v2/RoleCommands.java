@@ -89,7 +89,7 @@ final class RoleCommands {
         session.noArguments();
         var response = session.send(V2Request.of("GET", PATH));
         if (response.status() != 200) {
-            throw response.unexpectedStatus(); // as etcdctl, without the server's message
+            throw response.unexpectedStatus(); // like etcdctl, omit the server's message
         }
         var roles = response.json(Roles.class);
         V2Response.orEmpty(roles.roles()).forEach(role -> session.println(role.role()));

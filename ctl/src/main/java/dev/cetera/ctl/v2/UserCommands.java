@@ -38,7 +38,7 @@ final class UserCommands {
 
     private UserCommands() {}
 
-    /// Also connects, so that the prompt for the caller's password precedes any other.
+    /// Returns the user name argument. Also connects, so that the prompt for the caller's password precedes any other.
     private static String name(V2Session session) throws IOException, InterruptedException {
         var name = session.arguments(1, "Please provide a username").getFirst();
         var _ = session.client();

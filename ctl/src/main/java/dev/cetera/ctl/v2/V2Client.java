@@ -26,13 +26,15 @@ import java.util.stream.IntStream;
 /// Sends v2 requests to the endpoints in random order, and stays with the first one that responds without a 5xx status.
 /// Confined to one thread.
 final class V2Client implements AutoCloseable {
-    /// @param authorization the header's value; empty for none
-    /// @param headerTimeout for one endpoint's response to begin; not positive for none
-    /// @param totalTimeout for one request on all endpoints together
+    /// The client's settings.
+    ///
+    /// @param authorization the value of the `Authorization` header; empty for none
+    /// @param headerTimeout the time limit for one endpoint's response headers; zero or negative for none
+    /// @param totalTimeout the time limit for one request across all endpoints
     /// @param trace receives each request as a curl command
     record Options(String authorization, Duration headerTimeout, Duration totalTimeout, Consumer<String> trace) {}
 
-    /// The total timeout has passed.
+    /// Signals that the total timeout has expired.
     static final class DeadlineException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -41,7 +43,7 @@ final class V2Client implements AutoCloseable {
         }
     }
 
-    /// Every endpoint has failed.
+    /// Signals that every endpoint has failed.
     static final class UnavailableException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -172,7 +174,7 @@ final class V2Client implements AutoCloseable {
         return builder;
     }
 
-    /// Into Go's texts. The result is a [ConnectException] only if the request was not sent.
+    /// Converts a failure to Go's error message. The result is a [ConnectException] only if the request was not sent.
     private static IOException translate(String endpoint, Throwable failure) {
         var root = rootCause(failure);
         var uri = URI.create(endpoint);

@@ -31,7 +31,7 @@ public final class V2Ctl {
         this.terminal = terminal;
     }
 
-    /// Returns the exit code.
+    /// Runs the command line and returns the exit code.
     public int run(List<String> arguments) {
         try {
             run(V2CommandLine.read(ROOT, arguments));

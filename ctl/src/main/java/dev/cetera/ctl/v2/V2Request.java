@@ -16,14 +16,16 @@ import java.util.stream.Collectors;
 /// @param contentType empty if there is no body
 record V2Request(String method, String target, String contentType, String body, Kind kind) {
     enum Kind {
-        /// Goes to the next endpoint after any failure.
+        /// Retried on the next endpoint after any failure.
         REPEATABLE,
-        /// Goes to the next endpoint only if it was not sent, because a second execution would report an error.
+        /// Retried on the next endpoint only if it was not sent, because a second execution would report an error.
         ONCE,
         /// A long poll, without a timeout.
         WATCH
     }
 
+    /// Creates a repeatable request without a body.
+    ///
     /// @param path unescaped, as [RawText]
     static V2Request of(String method, String path) {
         var escaped = escape(path).replace("+", "%20").replace("%2F", "/");

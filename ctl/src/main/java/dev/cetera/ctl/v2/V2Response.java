@@ -13,11 +13,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param index the header `X-Etcd-Index`, or "0"
 record V2Response(int status, String index, String body) {
-    /// Two levels per directory. Parsing and printing recurse, so the limit protects the stack.
+    /// The JSON nesting limit, at two levels per directory. Parsing and printing recurse, so the limit protects the
+    /// stack.
     private static final int MAX_NESTING = 1024;
 
     record Message(@Nullable String message) {}
 
+    /// Returns this response after checking its status.
+    ///
     /// @throws IOException with the server's message, if the status is none of `expected`
     V2Response expect(Integer... expected) throws IOException {
         if (List.of(expected).contains(status)) {
@@ -39,7 +42,7 @@ record V2Response(int status, String index, String body) {
                 "client: response is invalid json. The endpoint is probably not valid etcd cluster endpoint.");
     }
 
-    /// Go writes an empty list as `null`, or omits it.
+    /// Returns an empty list for null, because Go encodes an empty list as `null` or omits it.
     static <T> List<T> orEmpty(@Nullable List<T> list) {
         return list == null ? List.of() : list;
     }

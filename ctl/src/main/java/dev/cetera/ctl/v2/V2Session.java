@@ -89,7 +89,7 @@ final class V2Session implements AutoCloseable {
         terminal.out().println(text);
     }
 
-    /// Flushes the output of a command that continues.
+    /// Flushes the output of a long-running command.
     ///
     /// @throws CommandException if the output is closed
     void flush() throws CommandException {
@@ -98,7 +98,7 @@ final class V2Session implements AutoCloseable {
         }
     }
 
-    /// Runs a loop that a signal ends successfully.
+    /// Runs a loop until a signal arrives, which counts as success.
     void untilSignal(InterruptibleWait.Step<Boolean> loop) throws IOException, CommandException {
         try {
             var _ = InterruptibleWait.interruptibly(loop);
@@ -154,7 +154,7 @@ final class V2Session implements AutoCloseable {
                     || (failed instanceof V2Client.UnavailableException unavailable && unavailable.reachedNone())) {
                 throw ExitException.error(ExitException.BAD_CONNECTION, failed);
             }
-            return; // the given endpoints may serve the command all the same
+            return; // the given endpoints may still be able to serve the command
         }
         if (urls.isEmpty()) {
             terminal.err().println("etcd cluster has no published client endpoints.");
@@ -242,7 +242,7 @@ final class V2Session implements AutoCloseable {
         return "Basic " + Base64.getEncoder().encodeToString(RawText.bytes(both).toByteArray());
     }
 
-    /// Returns a global flag, or its variable if the flag is empty.
+    /// Returns a global flag, or its environment variable if the flag is empty.
     private String setting(String flag) {
         var given = line.globals().text(flag);
         return given.isEmpty() ? variable(flag) : given;

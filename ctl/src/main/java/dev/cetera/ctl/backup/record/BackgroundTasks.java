@@ -16,9 +16,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// The slow work beside one watch: snapshots, hashes and retention on one thread, and lease lookups on another. All of
-/// it uses the watch's member and ends with the watch, so that nothing is added to a chain from another history. The
-/// threads pass their records to the recorder's thread, which alone calls the methods of this class.
+/// The slow work that accompanies one watch: snapshots, hashes and retention on one thread, and lease lookups on
+/// another. All tasks use the watch's member and stop with the watch, so that no data from another history is added to
+/// a chain. The threads queue their records for the recorder's thread, which is the only caller of this class.
 final class BackgroundTasks implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(50);
     private static final Duration SNAPSHOT_STALL = Duration.ofSeconds(60);
@@ -75,13 +75,13 @@ final class BackgroundTasks implements AutoCloseable {
                 while (!Thread.currentThread().isInterrupted()) {
                     task.run();
                 }
-            } catch (Throwable e) { // also the interrupt of close, after which it is not read
+            } catch (Throwable e) { // includes the interrupt from close, after which failure is never read
                 failure.compareAndSet(null, e);
             }
         });
     }
 
-    /// Appends the records that are ready, or throws what has ended a thread.
+    /// Appends the queued records, or rethrows the failure of a background thread.
     void drainTo(BackupWriter writer) throws IOException {
         switch (failure.get()) {
             case null -> {}
@@ -124,7 +124,7 @@ final class BackgroundTasks implements AutoCloseable {
         Thread.sleep(TICK);
     }
 
-    /// A failed snapshot, as on a full disk, leaves the log running.
+    /// Returns whether a snapshot was taken. A failure, such as a full disk, does not stop the log.
     private boolean trySnapshot() throws IOException, InterruptedException {
         try {
             takeSnapshot();
@@ -211,7 +211,7 @@ final class BackgroundTasks implements AutoCloseable {
         }
     }
 
-    /// Returns when the threads have ended.
+    /// Stops the threads and waits for them to exit.
     @Override
     public void close() {
         threads.forEach(Thread::interrupt);

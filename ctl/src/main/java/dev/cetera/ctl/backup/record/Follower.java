@@ -12,14 +12,14 @@ import java.util.ArrayDeque;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the responses of one watch into commits of the log. It commits only whole, consecutive revisions of the
-/// history that the chain began with, and ends the chain when it cannot.
+/// Turns the responses of one watch into log commits. It commits only complete, consecutive revisions of the history
+/// that the chain began with, and ends the chain when it cannot.
 ///
 /// The watch starts at the last logged revision, not after it, so that this revision can be compared with the log.
 ///
-/// etcd before 3.4.34 and 3.5.16 drops the deletes of a revision when it compacts at that revision, and a watch that is
-/// behind gets the other changes as if they were all. So every commit first checks whether a compaction has passed the
-/// previous commit. If so, the number of keys must agree with the cluster's. Confined to one thread.
+/// etcd before 3.4.34 and 3.5.16 drops the deletes of a revision when it compacts at that revision, and an unsynced
+/// watcher receives the remaining changes with no sign of the loss. Every commit therefore first checks whether a
+/// compaction has passed the previous commit. If so, the key count must match the cluster's. Confined to one thread.
 final class Follower {
     static final long COMMIT_INTERVAL_MILLIS = 200;
 
@@ -50,7 +50,7 @@ final class Follower {
     /// The probes that the received revisions have not reached, oldest first.
     private final ArrayDeque<Probe> probes = new ArrayDeque<>();
 
-    /// The last whole revision, which may not be committed yet.
+    /// The last complete revision, which may not be committed yet.
     private long revision;
 
     private long liveKeys;
@@ -130,18 +130,20 @@ final class Follower {
         return keys.getAsLong() == end.liveKeys() ? null : Gap.OTHER_HISTORY;
     }
 
-    /// Returns the last whole revision; at first, the one at which the watch must start.
+    /// Returns the last complete revision. Initially, this is the revision at which the watch must start.
     long revision() {
         return revision;
     }
 
-    /// Whether it is waiting for events that the cluster is known to have.
+    /// Returns whether the cluster is known to have events that have not been received yet.
     boolean isBehind() {
         return openRevision != 0 || clusterRevision > revision;
     }
 
+    /// Processes a watch response.
+    ///
     /// @param receivedMillis when the response arrived
-    /// @throws GapException if it does not continue the log
+    /// @throws GapException if the response does not continue the log
     void accept(WatchResponse response, long receivedMillis) throws IOException {
         require(response.getHeader().getClusterId() == clusterId, Gap.OTHER_CLUSTER);
         observe(response.getHeader().getRevision());
@@ -196,7 +198,8 @@ final class Follower {
         commitIfDue();
     }
 
-    /// Probes the cluster and commits, unless that was just done or a revision is open.
+    /// Probes the cluster and commits, unless the commit interval has not elapsed or a revision is partially
+    /// received.
     ///
     /// @throws GapException if the received revisions are incomplete
     void commitIfDue() throws IOException {
@@ -254,10 +257,10 @@ final class Follower {
         return new Position(revision, liveKeys, digest, completeMillis, clusterRevision);
     }
 
-    /// Ends the following. Whole revisions are committed even if the member is gone, because they may be the last of a
-    /// lost cluster, unless a compaction is known to have passed them.
+    /// Stops following. Complete revisions are committed even if the member is unreachable, because they may be the
+    /// last of a lost cluster, unless a compaction is known to have passed them.
     ///
-    /// @param reachable whether the member may still respond to a last check
+    /// @param reachable whether the member may still respond to a final check
     void detach(boolean reachable) throws IOException {
         if (writer.gap() != null) {
             return;
@@ -277,7 +280,7 @@ final class Follower {
         }
     }
 
-    /// Drops the uncommitted revisions, but records how far the cluster got.
+    /// Drops the uncommitted revisions, but records the cluster's highest revision.
     private void rollBack() throws IOException {
         writer.rollBack();
         var end = writer.committed().end();

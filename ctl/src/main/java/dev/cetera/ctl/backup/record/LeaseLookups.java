@@ -6,7 +6,7 @@ import java.util.SequencedSet;
 /// The leases whose TTL is still to be recorded. Events name only a lease's ID, so each new one is looked up once. The
 /// queue outlives connections. Guarded by `this`.
 final class LeaseLookups {
-    /// For both sets. A lease that does not fit into the queue is tried again at its next put.
+    /// The capacity of each set. A lease that does not fit into the queue is retried at its next put.
     private static final int CAPACITY = 65_536;
 
     private final SequencedSet<Long> pending = new LinkedHashSet<>();
@@ -34,7 +34,7 @@ final class LeaseLookups {
         }
     }
 
-    /// Has every lease looked up again at its next put: records may have been dropped, and IDs can be reused.
+    /// Forces a new lookup of every lease at its next put, because records may have been dropped and IDs can be reused.
     synchronized void forgetRecorded() {
         recorded.clear();
     }

@@ -27,10 +27,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/// The calls of a recorder to one member, over one connection. A call with an expired token logs in again. Calls throw
-/// [RpcException] when they fail. Thread-safe.
+/// A recorder's connection to one member. Calls reauthenticate when the token has expired, and throw [RpcException] on
+/// failure. Thread-safe.
 final class MemberConnection implements RevisionReader, AutoCloseable {
-    /// As the key and the range end, it selects all keys.
+    /// Selects all keys when used as both the key and the range end.
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     /// Added to the timeout of calls whose work grows with the data.
@@ -41,7 +41,9 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
     private final Rpc rpc;
     private final Duration timeout;
 
-    /// @param member a target with one endpoint
+    /// Creates a connection.
+    ///
+    /// @param member a target with exactly one endpoint
     MemberConnection(Target member, Duration timeout) {
         this.rpc = Rpc.to(member);
         this.timeout = timeout;
@@ -91,7 +93,7 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
                 rpc, MaintenanceGrpc.getSnapshotMethod(), Map.of(), SnapshotRequest.getDefaultInstance());
     }
 
-    /// Returns nothing if the revision is compacted.
+    /// Returns the KV hash at a revision, or empty if the revision is compacted.
     Optional<RecordedHash> hash(long revision) {
         var request = HashKVRequest.newBuilder().setRevision(revision).build();
         return unlessCompacted(() -> rpc.call(
@@ -99,7 +101,7 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
                 .map(response -> new RecordedHash(revision, response.getCompactRevision(), response.getHash()));
     }
 
-    /// Returns the TTL in seconds with which a lease was granted; 0 if it has ended.
+    /// Returns a lease's granted TTL in seconds, or 0 if the lease no longer exists.
     long grantedTtl(long lease) {
         var request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
         try {

@@ -14,20 +14,21 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /// Follows a cluster through one member at a time, and moves to the next endpoint whenever that member fails, stalls or
-/// loses its leader. One thread calls [#run]; any may call [#stop].
+/// loses its leader. One thread calls [#run]; any thread may call [#stop].
 ///
-/// Watch responses are requested whole, because etcd takes quadratic time to fragment one with many events, such as the
-/// delete of a large prefix. After a response that was too large for the heap, the next connection asks for fragments.
+/// Watch responses are requested unfragmented, because etcd takes quadratic time to fragment one with many events, such
+/// as the delete of a large prefix. After a response that was too large for the heap, the next connection requests
+/// fragments.
 public final class Recorder {
     private static final Duration POLL = Duration.ofMillis(Follower.COMMIT_INTERVAL_MILLIS / 4);
 
-    /// A watch that stays silent this long, while the cluster has later revisions, is given up.
+    /// How long a watch may stay silent while the cluster has later revisions before it is abandoned.
     private static final Duration STALL = Duration.ofSeconds(60);
 
-    /// The same with fragments, of which etcd can take minutes to compute one.
+    /// The stall timeout for a fragmented watch. etcd can take minutes to compute one fragment.
     private static final Duration FRAGMENT_STALL = Duration.ofMinutes(30);
 
-    /// A parsed response takes several times its size.
+    /// The size limit for an unfragmented response. A parsed response takes several times its wire size in heap.
     private static final int WHOLE_RESPONSE_BYTES =
             Math.clamp(Runtime.getRuntime().maxMemory() / 16, 1 << 20, 128 << 20);
 
@@ -67,7 +68,7 @@ public final class Recorder {
     /// @throws IOException if the directory cannot be written
     public void run() throws IOException, InterruptedException {
         try (var writer = BackupWriter.open(settings.disk(), settings.directory(), settings.warnings())) {
-            // Before anything is written, in case the disk is full.
+            // Apply retention before writing anything, in case the disk is full.
             BackgroundTasks.applyRetention(settings);
             if (writer.gap() == null) {
                 var end = writer.committed().end();
@@ -154,7 +155,8 @@ public final class Recorder {
                         + header.end().revision() + " through " + endpoint);
     }
 
-    /// Returns why the member canceled the watch, or nothing if the recorder was stopped.
+    /// Receives watch responses. Returns why the member canceled the watch, or an empty string if the recorder was
+    /// stopped.
     private String receive(
             ResponseStream<WatchResponse> watch, Follower follower, BackgroundTasks tasks, BackupWriter writer)
             throws IOException, InterruptedException {

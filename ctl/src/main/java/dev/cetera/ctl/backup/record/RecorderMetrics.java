@@ -31,6 +31,8 @@ public final class RecorderMetrics {
         connected = now;
     }
 
+    /// Records a snapshot.
+    ///
     /// @param millis the time of the current chain's newest snapshot; 0 for none
     void snapshotTaken(long millis) {
         snapshotMillis = millis;

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/// What a [Recorder] records, where to, and how often. Immutable.
+/// The configuration of a [Recorder]. Immutable.
 ///
-/// @param timeout for a short call
+/// @param timeout the timeout for short calls
 /// @param hashInterval zero to record no hashes
 /// @param retention zero to delete nothing
 /// @param info receives log lines from any thread, as does `warnings`

@@ -124,7 +124,7 @@ public final class RoleCommands {
         session.print(Printable.headed(answer, answer.getHeader(), text));
     }
 
-    /// Keys that a permission is about.
+    /// The key range of a permission.
     private record Span(ByteString key, ByteString end) {
         static Span of(Session session, List<String> words) throws CommandException {
             boolean prefix = session.flags().is("prefix");

@@ -188,7 +188,7 @@ final class ChangeReleaseCommand {
         }
     }
 
-    /// Member names are users' text.
+    /// Prints a line, escaped because member names are user input.
     private void print(String line) {
         session.say(FindingsPrinter.escape(line));
         session.terminal().out().flush();

@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class CheckCommands {
     private static final int SECONDS = 60;
     private static final Duration TIDY_LIMIT = Duration.ofSeconds(30);
-    /// Connections that all clients of a check share; requests of one don't wait for each other.
+    /// The number of connections shared by a check's clients. Requests on one connection are multiplexed.
     private static final int CONNECTIONS = 8;
 
     private static final Flag COMPACT =
@@ -182,7 +182,7 @@ public final class CheckCommands {
         }
     }
 
-    /// Keys that are there already are somebody's, and not to be deleted in the end.
+    /// Returns the prefix after checking that it has no keys, which the final cleanup would otherwise delete.
     private static ByteString emptyPrefix(Session session, String lastWord) throws CommandException, IOException {
         var prefix = session.flags().text("prefix");
         var bytes = Session.bytes(session.flags().raw("prefix"));
@@ -228,7 +228,7 @@ public final class CheckCommands {
         });
     }
 
-    /// Deletes what was written, and what it left behind if that was asked for.
+    /// Deletes the written keys, then compacts and defragments if requested.
     private static void tidy(Session session, ByteString prefix) throws CommandException, IOException {
         var delete = DeleteRangeRequest.newBuilder()
                 .setKey(first(prefix))

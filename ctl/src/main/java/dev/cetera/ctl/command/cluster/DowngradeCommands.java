@@ -40,7 +40,8 @@ public final class DowngradeCommands {
         return session.word(0);
     }
 
-    /// etcd members raise the cluster version again by themselves; a Cetera member keeps it until it is asked to.
+    /// Cancels a downgrade. etcd then raises the cluster version automatically, whereas Cetera raises it only on
+    /// request.
     private static void cancel(Session session) throws CommandException, IOException {
         run(session, DowngradeAction.CANCEL, "");
         var newest = Releases.NEWEST.shortText();
@@ -57,7 +58,7 @@ public final class DowngradeCommands {
                         + VersionPolicy.following(version).shortText());
             }
         } catch (CommandException | ReleaseClient.UnavailableException _) {
-            // No Cetera member responds. The cancellation has succeeded nevertheless.
+            // No Cetera member responded, but the cancellation has succeeded.
         }
     }
 

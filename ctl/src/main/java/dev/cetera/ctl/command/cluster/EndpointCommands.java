@@ -57,7 +57,7 @@ public final class EndpointCommands {
         var target = session.target();
         var limit = session.timeout();
         boolean alarms = session.has(Feature.CTL_HEALTH_ALARMS);
-        // In the order in which they are done.
+        // Results are in completion order.
         var found = new ConcurrentLinkedQueue<Health>();
         var threads = new ArrayList<Thread>();
         for (var endpoint : session.selectedEndpoints()) {
@@ -89,7 +89,7 @@ public final class EndpointCommands {
         }
     }
 
-    /// The key does not matter, nor whether this user may read it.
+    /// Reads an arbitrary key. Permission denied counts as success.
     private static void read(Rpc rpc, Duration limit) {
         var request = RangeRequest.newBuilder().setKey(Session.bytes("health")).build();
         try {

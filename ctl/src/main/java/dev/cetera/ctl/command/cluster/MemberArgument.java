@@ -19,7 +19,8 @@ final class MemberArgument {
     static long resolve(Session session, String argument) throws CommandException, IOException {
         session.needs(!argument.isEmpty(), "member ID is not provided");
         Long id = parseId(argument);
-        // Generated IDs are practically never shorter. They need no lookup, so they work wherever they do with etcdctl.
+        // Generated IDs almost always have at least 12 digits. Skip the lookup for them, so that they work wherever
+        // they do with etcdctl.
         if (id != null && argument.length() >= 12) {
             return id;
         }

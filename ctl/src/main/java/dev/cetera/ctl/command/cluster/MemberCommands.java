@@ -87,7 +87,7 @@ public final class MemberCommands {
         }
     }
 
-    /// How the new member is to be started.
+    /// Prints the environment variables with which to start the new member.
     private static void settings(Session session, MemberAddResponse answer) {
         var name = session.word(0);
         var cluster = new ArrayList<String>();
@@ -120,7 +120,7 @@ public final class MemberCommands {
                 ClusterPrinter.updated(id, session.order(ClusterGrpc.getMemberUpdateMethod(), request), session.out()));
     }
 
-    /// Clusters before 3.4 have no learners, and say that they don't know the call.
+    /// Promotes a learner. Clusters before 3.4 have no learners and respond with `Unimplemented`.
     private static void promote(Session session) throws CommandException, IOException {
         long id = id(session);
         var request = MemberPromoteRequest.newBuilder().setID(id).build();
@@ -141,7 +141,7 @@ public final class MemberCommands {
                 answer.getMembersList().stream().filter(Member::getIsLearner).toList();
         boolean isForPeople = session.format() == Format.SIMPLE || session.format() == Format.TABLE;
         if (!learners.isEmpty() && isForPeople && !session.has(Feature.CTL_LEARNER_COLUMNS)) {
-            // On standard error, because scripts parse the columns.
+            // Printed to standard error, because scripts parse the columns on standard output.
             session.complain("Learners, which do not vote: " + MemberArgument.describe(learners));
         }
     }

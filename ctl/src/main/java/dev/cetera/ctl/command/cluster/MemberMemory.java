@@ -22,7 +22,9 @@ final class MemberMemory {
         this.address = (endpoint.contains("://") ? endpoint : scheme + endpoint) + "/metrics";
     }
 
-    /// @throws IOException if it can't be asked, or does not tell
+    /// Returns the resident memory in bytes.
+    ///
+    /// @throws IOException if the request fails or the metric is missing
     double residentBytes() throws IOException, InterruptedException {
         var builder = HttpClient.newBuilder().connectTimeout(target.dialTimeout());
         if (address.startsWith("https://")) {

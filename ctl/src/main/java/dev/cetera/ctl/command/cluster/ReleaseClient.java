@@ -20,13 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Sends requests for a change of release to any member that serves them. The endpoints of the flags may be etcd
-/// members or fail meanwhile, so the client URLs of all members are tried too. Confined to the session's thread.
+/// Sends release change requests to any member that serves them. The configured endpoints may be etcd members or may
+/// fail during the change, so the client URLs of all members are tried too. Confined to the session's thread.
 final class ReleaseClient {
     private static final Set<String> PERMANENT_ERRORS =
             Set.of(Refusal.PERMISSION_DENIED.text(), Refusal.USER_EMPTY.text(), Refusal.UNKNOWN_RELEASE.text());
 
-    /// No member responded this time.
+    /// Signals that no member responded to this attempt.
     static final class UnavailableException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -39,7 +39,7 @@ final class ReleaseClient {
     private final Target target;
     private final Map<String, Rpc> connections = new HashMap<>();
 
-    /// The one that responded last comes first.
+    /// The endpoints to try, starting with the one that responded most recently.
     private final List<String> endpoints;
 
     ReleaseClient(Session session) throws CommandException, IOException {
@@ -52,7 +52,9 @@ final class ReleaseClient {
         this.target = session.target();
     }
 
-    /// @throws CommandException if repeating the request cannot help
+    /// Sends the request to each endpoint until one responds.
+    ///
+    /// @throws CommandException if the error is not retryable
     ChangeReleaseResponse change(ChangeReleaseRequest request) throws CommandException, UnavailableException {
         String failure = null;
         for (var endpoint : List.copyOf(endpoints)) {

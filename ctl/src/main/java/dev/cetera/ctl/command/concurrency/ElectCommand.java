@@ -55,8 +55,8 @@ public final class ElectCommand {
 
     private static void campaign(Session session, Election election, Value proposal)
             throws CommandException, IOException, InterruptedException {
-        var _ = session.target(); // may ask for a password, and who reads what is typed can't be interrupted
-        // Interrupted from the first step on, or a lease that was just granted would outlive the program.
+        var _ = session.target(); // may prompt for a password, and a terminal read is not interruptible
+        // Handle signals from the first step on. Otherwise a newly granted lease would outlive the process.
         try (var _ = Signals.leaveTime();
                 var lease = InterruptibleWait.interruptibly(
                         () -> dev.cetera.client.concurrency.Session.open(session.client()))) {
@@ -73,7 +73,7 @@ public final class ElectCommand {
     }
 
     private static void observe(Session session, Election election) throws CommandException, IOException {
-        // Leaders are shown on other threads than the one that runs the command and fails with it.
+        // Leaders are printed on other threads, so a failure must be passed to the command's thread.
         var failed = new CompletableFuture<CommandException>();
         try (var view = election.observe(session.client(), leader -> show(session, leader, failed))) {
             if (InterruptibleWait.untilSignalOr(CompletableFuture.anyOf(view.ended(), failed))

@@ -34,8 +34,8 @@ public final class LockCommand {
         var words = session.words();
         session.needs(!words.isEmpty(), "lock takes a lock name argument and an optional command to execute.");
         var ttl = Duration.ofSeconds(session.flags().number("ttl"));
-        var _ = session.target(); // may ask for a password, and who reads what is typed can't be interrupted
-        // Interrupted from the first step on, or a lease that was just granted would outlive the program.
+        var _ = session.target(); // may prompt for a password, and a terminal read is not interruptible
+        // Handle signals from the first step on. Otherwise a newly granted lease would outlive the process.
         try (var _ = Signals.leaveTime();
                 var lease = InterruptibleWait.interruptibly(
                         () -> dev.cetera.client.concurrency.Session.open(session.client(), ttl))) {
@@ -54,8 +54,8 @@ public final class LockCommand {
             throws CommandException, IOException, InterruptedException {
         var environment =
                 Map.of("ETCD_LOCK_KEY", held.key().string(), "ETCD_LOCK_REV", String.valueOf(held.fencingToken()));
-        // What runs under the lock must not outlast it. To free the lock may take as long as it lives, if no member
-        // answers, so that holds no signal back.
+        // Defer signals while the child runs, so that it does not outlive the lock. They are not deferred for the
+        // unlock, which can block for the lease's TTL if no member responds.
         var outcome = InterruptibleWait.undisturbed(() -> Exec.run(session, command, environment));
         held.unlock();
         if (outcome.code() != 0) {

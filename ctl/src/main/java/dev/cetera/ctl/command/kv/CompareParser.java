@@ -55,7 +55,7 @@ final class CompareParser {
         }
     }
 
-    /// In hexadecimal, as leases are written everywhere else.
+    /// Parses a lease ID, which is hexadecimal as in all other commands.
     private static long lease(ByteString value, String line) throws CommandException {
         try {
             return GoStrconv.parseInt(value.toStringUtf8(), 16);
@@ -68,7 +68,7 @@ final class CompareParser {
         return new CommandException(ExitCode.INVALID_INPUT, message);
     }
 
-    /// The three that stand behind the parenthesis, as far as they could be read.
+    /// The key, operator and value after the opening parenthesis, as far as they could be parsed.
     private static final class Parts {
         private ByteString key = ByteString.EMPTY;
         private String operator = "";

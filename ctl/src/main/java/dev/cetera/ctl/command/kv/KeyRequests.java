@@ -93,7 +93,7 @@ final class KeyRequests {
         var order = order(flags.text("order"));
         var target = target(flags.text("sort-by"));
         if (target == RangeRequest.SortTarget.KEY && order == RangeRequest.SortOrder.ASCEND) {
-            order = RangeRequest.SortOrder.NONE; // the order that answers have anyway
+            order = RangeRequest.SortOrder.NONE; // already the default order of a response
         }
         return RangeRequest.newBuilder()
                 .setKey(span.key())
@@ -141,7 +141,9 @@ final class KeyRequests {
         };
     }
 
-    /// @param in where the value comes from if it is no argument
+    /// Builds a put request.
+    ///
+    /// @param in supplies the value if it is not given as an argument
     static PutRequest put(CommandLine<?> line, InputStream in) throws CommandException, IOException {
         var flags = line.flags();
         var words = line.words();

@@ -69,7 +69,7 @@ public final class LeaseCommands {
         }
     }
 
-    /// What a member refused is told with what was tried; that is how scripts know it.
+    /// Wraps a server error in etcdctl's description of the operation, which scripts match.
     private static CommandException told(String before, CommandException failure) {
         return failure.exit() == ExitCode.ERROR
                 ? new CommandException(ExitCode.ERROR, before + failure.getMessage() + ")\n")
@@ -127,7 +127,7 @@ public final class LeaseCommands {
         });
         session.atEnd(kept::close);
         while (news.take().run() == KeepAliveMode.ON) {
-            // one renewal after the other
+            // each iteration prints one renewal
         }
         if (session.format() == Format.SIMPLE) {
             session.say("lease " + HexIds.lease(id) + " expired or revoked.");

@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 /// Splits an input line of an interactive command into arguments. Quoted arguments may contain spaces. Lines and
 /// arguments are [RawText].
 final class LineSplitter {
-    /// What is in double quotes is matched without a way back, which would take a stack frame for each character.
+    /// Matches one argument. The double-quoted form is possessive, because backtracking would take a stack frame
+    /// per character.
     private static final Pattern WORD = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*'|[^'\"\\s]\\S*[^'\"\\s]?");
 
     private LineSplitter() {}
@@ -37,10 +38,10 @@ final class LineSplitter {
         return all;
     }
 
-    /// A text that stood in quotes, and where it ended.
+    /// An unquoted value and the index after its closing quote.
     record Quoted(ByteString value, int end) {}
 
-    /// Reads the quoted text that begins at `at`; empty if there is none that is whole.
+    /// Parses the double-quoted string that starts at `at`. Returns empty if it is missing or malformed.
     static Optional<Quoted> unquoted(String text, int at) {
         if (at >= text.length() || text.charAt(at) != '"') {
             return Optional.empty();
@@ -70,7 +71,8 @@ final class LineSplitter {
         return Optional.empty();
     }
 
-    /// Characters that it took; 0 if it is none of Go's escapes.
+    /// Decodes one of Go's escape sequences. Returns the number of characters consumed, or 0 if the sequence is
+    /// invalid.
     private static int escape(String text, int at, ByteArrayOutputStream bytes) {
         if (at >= text.length()) {
             return 0;
@@ -102,7 +104,7 @@ final class LineSplitter {
             bytes.writeBytes(Character.toString(value).getBytes(StandardCharsets.UTF_8));
             return true;
         } catch (IllegalArgumentException e) {
-            return false; // no digits, or no character
+            return false; // invalid digits or code point
         }
     }
 }

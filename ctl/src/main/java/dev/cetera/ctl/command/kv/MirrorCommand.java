@@ -55,7 +55,7 @@ public final class MirrorCommand {
     private final Client destination;
     private final int prefixLength;
     private final Key newPrefix;
-    /// 0 for no limit.
+    /// The maximum number of operations per transaction; 0 for no limit.
     private final long maxTxnOps;
 
     private final AtomicLong copied = new AtomicLong();
@@ -88,7 +88,7 @@ public final class MirrorCommand {
         try {
             long revision = flags.number("rev");
             var keys = KeyRange.prefix(prefix);
-            // Revision 1 is the empty store, and its history may be compacted: etcdctl then copies everything.
+            // Revision 1 is the empty store, whose history may be compacted, so etcdctl does a full copy for it.
             mirror.follow(revision > 1 ? Mirror.at(source, keys, revision - 1) : mirror.copy(Mirror.of(source, keys)));
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.ERROR, RpcException.told(e));

@@ -18,7 +18,9 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
     private static final String RANGE_END = "ETCDCTL_WATCH_RANGE_END";
     private static final String BAD_NUMBER = "bad number of arguments";
 
-    /// @param raw the arguments before they were read, for the dashes in them
+    /// Parses the parameters of a watch.
+    ///
+    /// @param raw the unparsed arguments, used to locate `--`
     static WatchArguments of(CommandLine<Session> line, List<String> raw, Map<String, String> environment)
             throws CommandException {
         var preset = preset(environment);
@@ -38,7 +40,7 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
         return new WatchArguments(range(keys, line), option(line), List.copyOf(exec));
     }
 
-    /// Key and end of a range from the environment.
+    /// Returns the key and range end that are set in the environment, if any.
     static List<String> preset(Map<String, String> environment) throws CommandException {
         var key = environment.getOrDefault(KEY, "");
         var end = environment.getOrDefault(RANGE_END, "");

@@ -55,7 +55,7 @@ public final class WatchCommand {
         throw new CommandException(ExitCode.INTERRUPTED, "watch is canceled by the server");
     }
 
-    /// Until the input ends, which is a failure.
+    /// Runs watch commands from standard input. As in etcdctl, the end of the input is an error.
     private static void interactive(Session session, List<String> preset) throws CommandException, IOException {
         var client = session.client();
         var progressRequests = new AtomicInteger();
@@ -93,7 +93,7 @@ public final class WatchCommand {
                 if (!e.isTold()) {
                     session.complain("Error: " + e.getMessage());
                 }
-                // As the command that failed here does in etcdctl, it takes the program with it.
+                // As in etcdctl, a failed exec command terminates the process.
                 Runtime.getRuntime().halt(e.exit().code());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -101,9 +101,10 @@ public final class WatchCommand {
         });
     }
 
-    /// Prints what happens until the watch ends by itself.
+    /// Prints events until the watch ends.
     ///
-    /// @param progressRequests counts the `progress` lines of interactive mode; each prints the next notification
+    /// @param progressRequests counts the `progress` lines of interactive mode; each causes the next notification
+    ///     to be printed
     private static void follow(Session session, Client client, WatchArguments words, AtomicInteger progressRequests)
             throws CommandException, InterruptedException {
         int served = progressRequests.get();

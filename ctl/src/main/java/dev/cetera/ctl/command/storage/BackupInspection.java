@@ -37,7 +37,7 @@ final class BackupInspection {
 
     private BackupInspection() {}
 
-    /// Reads the directory of `--from`, which must have something to restore.
+    /// Reads the catalog of `--from`, which must have a restorable chain.
     static Catalog catalog(Session session) throws CommandException, IOException {
         var command = "backup " + session.line().command().name();
         var from = session.flags().text("from");
@@ -115,7 +115,7 @@ final class BackupInspection {
         }
     }
 
-    /// Starts again if a running recorder deletes expired files meanwhile.
+    /// Verifies the backup, and starts over if a running recorder deletes expired files concurrently.
     static void verify(Session session) throws CommandException, IOException {
         for (int attempt = 1; ; attempt++) {
             try {

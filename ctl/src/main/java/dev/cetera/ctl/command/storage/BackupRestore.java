@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The `backup restore` command. Confined to the thread that runs it.
 ///
-/// Each member of a cluster is restored by its own run. What was restored therefore goes into the cluster token:
-/// members with different contents get different cluster IDs, and refuse each other instead of diverging.
+/// Each member of a cluster is restored by a separate run, so a fingerprint of the restored contents is added to the
+/// cluster token. Members with different contents then get different cluster IDs and reject each other instead of
+/// diverging.
 final class BackupRestore {
     /// Keeps the raised revision within the 62 bits that a backend allows.
     private static final long MAX_BUMP = 1L << 56;

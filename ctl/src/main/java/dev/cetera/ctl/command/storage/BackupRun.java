@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 
-/// The `backup run` command. The recorder has its own thread, while the command's waits for a signal.
+/// The `backup run` command. The recorder runs on its own thread while the command's thread waits for a signal.
 final class BackupRun {
     private static final Pattern HOST_AND_PORT = Pattern.compile("(.*):(\\d{1,5})");
     private static final int MAX_PORT = 65_535;
@@ -71,7 +71,7 @@ final class BackupRun {
         session.needs(!flags.duration("hash-interval").isNegative(), "--hash-interval must not be negative");
         session.needs(session.timeout().isPositive(), "--command-timeout must be positive");
         var cluster = session.target();
-        // Rejects a malformed endpoint now, and not when the recorder fails over to it.
+        // Reject a malformed endpoint now rather than when the recorder fails over to it.
         session.connect(cluster.as(null)).close();
         var terminal = session.terminal();
         return new RecorderSettings(

@@ -97,7 +97,7 @@ public final class DefragCommand {
         }
     }
 
-    /// The database, once no member has it open; tells after a while what is waited for.
+    /// Opens the backend, waiting until no member holds its lock. Prints `hint` if the wait exceeds a second.
     static Backend unlocked(Session session, Path path, String hint) throws IOException, InterruptedException {
         long begun = System.nanoTime();
         var limit = session.flags().duration(LOCK_TIMEOUT.name());

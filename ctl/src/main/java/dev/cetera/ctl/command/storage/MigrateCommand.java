@@ -113,7 +113,7 @@ public final class MigrateCommand {
         var database = snap.resolve("db");
         var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
         try (var backend = DefragCommand.unlocked(session, database, hint)) {
-            // Only now is the log complete: a member may have written to it for as long as it had the database.
+            // Reread the WAL, because a member may have appended to it for as long as it held the backend's lock.
             var tree = tree(snap, wal);
             if (tree.lastV3Index() > backend.consistentIndex()) {
                 throw new CommandException(

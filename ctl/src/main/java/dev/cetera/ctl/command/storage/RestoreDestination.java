@@ -20,10 +20,10 @@ import java.util.function.UnaryOperator;
 /// The member of a new cluster that `snapshot restore` and `backup restore` create, as their common flags describe it.
 /// Confined to the thread that runs the command.
 record RestoreDestination(Session session, Path dataDirectory, Path walDirectory) {
-    /// A backend that is ready to be adopted.
+    /// A backend that is ready for [Restore].
     ///
     /// @param revisionBump see [Restore]
-    /// @param tokenSuffix is appended to the cluster token, and so changes the cluster and member IDs
+    /// @param tokenSuffix appended to the cluster token, which changes the cluster and member IDs
     record Backend(long revisionBump, String tokenSuffix) {}
 
     interface Source {
@@ -31,7 +31,7 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
         Backend writeTo(Path snapDirectory) throws CommandException, IOException;
     }
 
-    /// Checks the flags, and that the directories are vacant.
+    /// Validates the flags and checks that the target directories are absent or empty.
     static RestoreDestination of(Session session) throws CommandException {
         var flags = session.flags();
         var name = flags.text("name");
@@ -52,7 +52,7 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
         return new RestoreDestination(session, base, wal);
     }
 
-    /// Creates the member's directories, or leaves nothing.
+    /// Creates the member's directories. A failure leaves nothing behind.
     void restore(Source source) throws CommandException, IOException {
         InitialCluster.Resolved resolved;
         try (var directories = new RestoreDirectories(Disk.real(), dataDirectory, walDirectory)) {
@@ -90,7 +90,7 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
             cluster.checkAdvertised(name, advertised, UnaryOperator.identity());
             return cluster.found(flags.text("initial-cluster-token") + tokenSuffix);
         } catch (BadClusterException e) {
-            // The prefix fits only a member that is starting.
+            // The prefix applies only to member startup.
             throw CommandException.badArguments(
                     String.valueOf(e.getMessage()).replaceFirst("^error setting up initial cluster: ", ""));
         }

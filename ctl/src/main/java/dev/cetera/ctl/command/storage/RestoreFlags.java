@@ -4,7 +4,8 @@ import dev.cetera.ctl.line.Flag;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The flags that describe a [RestoreDestination]. They stand apart so that listing the commands loads no storage code.
+/// The flags that describe a [RestoreDestination]. They are in a separate class so that building the command tree loads
+/// no storage code.
 final class RestoreFlags {
     private RestoreFlags() {}
 
