@@ -63,7 +63,7 @@ public final class Ctl {
             return badUsage(arguments, e);
         }
         if (line.asks() == CommandLine.Action.HELP) {
-            page(line.command(), Help.Trigger.WHEN_ASKED_FOR);
+            printHelp(line.command(), Help.Trigger.WHEN_ASKED_FOR);
             return ExitCode.SUCCESS.code();
         }
         if (line.command().name().equals(Commands.HELP.name())) {
@@ -72,11 +72,11 @@ public final class Ctl {
         var action = line.command().action();
         if (action == null) {
             boolean bare = arguments.stream().noneMatch(each -> each.startsWith("-"));
-            page(line.command(), bare ? Help.Trigger.INSTEAD_OF_A_COMMAND : Help.Trigger.WHEN_ASKED_FOR);
+            printHelp(line.command(), bare ? Help.Trigger.INSTEAD_OF_A_COMMAND : Help.Trigger.WHEN_ASKED_FOR);
             suggestSubcommand(line);
             return ExitCode.SUCCESS.code();
         }
-        return act(action, line, arguments);
+        return runAction(action, line, arguments);
     }
 
     /// Suggests similar names for an unknown subcommand. etcdctl prints only the group's help.
@@ -91,28 +91,28 @@ public final class Ctl {
         }
     }
 
-    private int act(Command.Action<Session> action, CommandLine<Session> line, List<String> arguments) {
+    private int runAction(Command.Action<Session> action, CommandLine<Session> line, List<String> arguments) {
         try (var session = new Session(line, arguments, terminal)) {
             try {
                 session.readEnvironment(this::warn);
                 action.run(session);
                 return ExitCode.SUCCESS.code();
             } catch (CommandException e) {
-                return explained(revised(e, session), session);
+                return failWithDiagnosis(reviseUsageError(e, session), session);
             } catch (EtcdException e) {
-                return explained(new CommandException(ExitCode.ERROR, RpcException.told(e)), session);
+                return failWithDiagnosis(new CommandException(ExitCode.ERROR, RpcException.told(e)), session);
             }
         } catch (IOException e) {
-            return failed(new CommandException(ExitCode.IO, IoErrors.of(e)));
+            return fail(new CommandException(ExitCode.IO, IoErrors.of(e)));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitCode.INTERRUPTED.code();
         } catch (Exception e) {
-            return failed(new CommandException(ExitCode.ERROR, e.toString()));
+            return fail(new CommandException(ExitCode.ERROR, e.toString()));
         }
     }
 
-    private static CommandException revised(CommandException failure, Session session) {
+    private static CommandException reviseUsageError(CommandException failure, Session session) {
         var message = String.valueOf(failure.getMessage());
         if (failure.exit() != ExitCode.BAD_ARGUMENTS
                 || !message.endsWith(".")
@@ -123,17 +123,17 @@ public final class Ctl {
     }
 
     /// Prints the connection diagnosis and then the error, because scripts look for the error in the last line.
-    private int explained(CommandException failure, Session session) throws InterruptedException {
+    private int failWithDiagnosis(CommandException failure, Session session) throws InterruptedException {
         if (!failure.isTold()) {
-            var troubles = session.troubles(failure);
+            var diagnoses = session.troubles(failure);
             // Close the session first: callers that react to the error expect it to be the program's last action.
             session.close();
-            troubles.forEach(terminal.err()::println);
+            diagnoses.forEach(terminal.err()::println);
         }
-        return failed(failure);
+        return fail(failure);
     }
 
-    private int failed(CommandException failure) {
+    private int fail(CommandException failure) {
         terminal.out().flush();
         if (!failure.isTold()) {
             terminal.err().println("Error: " + failure.getMessage());
@@ -148,21 +148,21 @@ public final class Ctl {
                     .print("Unknown help topic "
                             + words.stream().map(each -> "`" + each + "`").toList() + ".");
         }
-        page(command, Help.Trigger.WHEN_ASKED_FOR);
+        printHelp(command, Help.Trigger.WHEN_ASKED_FOR);
         return ExitCode.SUCCESS.code();
     }
 
     /// Prints the error, the command's help, and the error again, as etcdctl does.
     private int badUsage(List<String> arguments, UsageException error) {
         terminal.err().println("Error: " + error.getMessage());
-        page(CommandLine.named(program.root(), arguments), Help.Trigger.WHEN_ASKED_FOR);
+        printHelp(CommandLine.named(program.root(), arguments), Help.Trigger.WHEN_ASKED_FOR);
         terminal.out().flush();
         terminal.err().println();
         terminal.err().println("Error: " + error.getMessage());
         return ExitCode.ERROR.code();
     }
 
-    private void page(Command<Session> command, Help.Trigger trigger) {
+    private void printHelp(Command<Session> command, Help.Trigger trigger) {
         var release = program.release();
         terminal.out().print(Help.page(command, release.text(), release.shortText(), trigger));
     }

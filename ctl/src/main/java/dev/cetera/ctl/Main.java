@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 /// The entry point of `ceteractl`.
 public final class Main {
     /// A strong reference, because a logger that is garbage collected loses its level.
-    private static final Logger LIBRARIES = Logger.getLogger("io.grpc");
+    private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc");
 
     private static final int BUFFER_BYTES = 1 << 16;
-    private static final int USUAL_WIDTH = 80;
+    private static final int DEFAULT_WIDTH = 80;
 
     private Main() {}
 
@@ -36,22 +36,22 @@ public final class Main {
     /// Returns the terminal width from `stty`, because Java has no API for it.
     private static int width() {
         try {
-            var asked = new ProcessBuilder("stty", "size")
+            var stty = new ProcessBuilder("stty", "size")
                     .redirectInput(new File("/dev/tty"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            var size = new String(asked.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
+            var size = new String(stty.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
             int columns = Integer.parseInt(size.substring(size.indexOf(' ') + 1));
-            return columns > 0 ? columns : USUAL_WIDTH;
+            return columns > 0 ? columns : DEFAULT_WIDTH;
         } catch (IOException | NumberFormatException e) {
-            return USUAL_WIDTH; // no stty or no terminal; the progress bar may have the wrong width
+            return DEFAULT_WIDTH; // no stty or no terminal; the progress bar may have the wrong width
         }
     }
 
     /// Sets terminal echo with `stty`. Java's console can do so only if standard output is also a terminal.
-    private static void echo(Terminal.Echo wanted) {
+    private static void echo(Terminal.Echo mode) {
         try {
-            var _ = new ProcessBuilder("stty", wanted == Terminal.Echo.ON ? "echo" : "-echo")
+            var _ = new ProcessBuilder("stty", mode == Terminal.Echo.ON ? "echo" : "-echo")
                     .redirectInput(ProcessBuilder.Redirect.INHERIT)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
@@ -66,7 +66,7 @@ public final class Main {
 
     /// Returns the arguments with their original bytes. Java replaces invalid UTF-8 with U+FFFD, which would
     /// corrupt binary keys and values.
-    private static List<String> typed(String[] arguments) {
+    private static List<String> rawArguments(String[] arguments) {
         if (Stream.of(arguments).noneMatch(each -> each.contains("\ufffd"))) {
             return List.of(arguments);
         }
@@ -88,7 +88,7 @@ public final class Main {
         Signals.endProgram();
         // Library logs appear only with --debug. The commands report failures themselves.
         if (!List.of(arguments).contains("--debug")) {
-            LIBRARIES.setLevel(Level.OFF);
+            GRPC_LOGGER.setLevel(Level.OFF);
         }
         var out = new PrintStream(
                 new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES),
@@ -96,7 +96,7 @@ public final class Main {
                 StandardCharsets.UTF_8);
         var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
         var terminal = new Terminal(System.in, out, err, System.getenv(), Main::console, Main::echo, Main::width);
-        int code = new Ctl(terminal).run(typed(arguments));
+        int code = new Ctl(terminal).run(rawArguments(arguments));
         // Halt, because the commands have released their resources and nothing else needs an orderly shutdown. The JVM
         // waits up to 300 ms for threads in native code, such as network I/O threads, but those have already stopped.
         Runtime.getRuntime().halt(code);

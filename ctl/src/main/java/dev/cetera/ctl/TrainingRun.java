@@ -88,8 +88,8 @@ final class TrainingRun {
     }
 
     private static Terminal terminal(String api) {
-        InputStream typed = new java.io.ByteArrayInputStream(TXN.getBytes(StandardCharsets.UTF_8));
+        InputStream stdin = new java.io.ByteArrayInputStream(TXN.getBytes(StandardCharsets.UTF_8));
         return new Terminal(
-                typed, System.out, System.err, Map.of("ETCDCTL_API", api), Optional::empty, _ -> {}, () -> 80);
+                stdin, System.out, System.err, Map.of("ETCDCTL_API", api), Optional::empty, _ -> {}, () -> 80);
     }
 }

@@ -26,23 +26,24 @@ public record RestorePoint(
     /// @param chains the candidates, each with a snapshot
     /// @throws BackupException unless exactly one of them contains the revision
     public static RestorePoint atRevision(List<Chain> chains, long revision) throws BackupException {
-        var begun = chains.stream()
+        var started = chains.stream()
                 .filter(chain -> chain.snapshots().getFirst().revision() <= revision)
                 .toList();
-        var holding =
-                begun.stream().filter(chain -> revision <= chain.lastRevision()).toList();
-        if (holding.isEmpty()) {
+        var containing = started.stream()
+                .filter(chain -> revision <= chain.lastRevision())
+                .toList();
+        if (containing.isEmpty()) {
             // Pick a chain with an unknown end, so that reading it reports the damage and the last good revision.
-            holding = begun.stream().filter(Chain::hasUnknownEnd).limit(1).toList();
+            containing = started.stream().filter(Chain::hasUnknownEnd).limit(1).toList();
         }
-        if (holding.isEmpty()) {
+        if (containing.isEmpty()) {
             throw new BackupException("revision " + revision + " is not in the backup, which has " + describe(chains));
         }
-        if (holding.size() > 1) {
-            throw new BackupException("revision " + revision + " is in several histories: " + describe(holding)
+        if (containing.size() > 1) {
+            throw new BackupException("revision " + revision + " is in several histories: " + describe(containing)
                     + "; choose one with --chain");
         }
-        var chain = holding.getFirst();
+        var chain = containing.getFirst();
         var bases = chain.snapshots().reversed().stream()
                 .filter(snapshot -> snapshot.revision() <= revision)
                 .toList();

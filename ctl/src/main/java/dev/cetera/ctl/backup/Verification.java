@@ -106,9 +106,9 @@ public final class Verification {
             try {
                 snapshot.check(disk);
                 try (var tx = Bolt.view(disk, snapshot.path())) {
-                    var wrong = tx.check();
-                    if (!wrong.isEmpty()) {
-                        throw new CorruptionException(snapshot.path(), -1, wrong.getFirst());
+                    var errors = tx.check();
+                    if (!errors.isEmpty()) {
+                        throw new CorruptionException(snapshot.path(), -1, errors.getFirst());
                     }
                 }
                 intact.add(snapshot);

@@ -39,10 +39,10 @@ public final class LatencySamples {
     public synchronized Summary summary(long overNanos) {
         double slowest = nanos.stream().mapToLong(Long::longValue).max().orElse(0) / 1e9;
         double mean = nanos.stream().mapToLong(Long::longValue).average().orElse(0) / 1e9;
-        double squares = nanos.stream()
+        double variance = nanos.stream()
                 .mapToDouble(each -> Math.pow(each / 1e9 - mean, 2))
                 .average()
                 .orElse(0);
-        return new Summary(nanos.size() / (overNanos / 1e9), slowest, Math.sqrt(squares), errors);
+        return new Summary(nanos.size() / (overNanos / 1e9), slowest, Math.sqrt(variance), errors);
     }
 }

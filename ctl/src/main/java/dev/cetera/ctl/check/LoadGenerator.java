@@ -28,11 +28,11 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
             for (var due = rateLimiter.next(System.nanoTime());
                     due.isPresent();
                     due = rateLimiter.next(System.nanoTime())) {
-                long early = due.getAsLong() - System.nanoTime();
-                if (early > 0) {
-                    Thread.sleep(Duration.ofNanos(early));
+                long waitNanos = due.getAsLong() - System.nanoTime();
+                if (waitNanos > 0) {
+                    Thread.sleep(Duration.ofNanos(waitNanos));
                 }
-                one();
+                putOne();
             }
         });
     }
@@ -41,10 +41,10 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
     ///
     /// @param each called after every write
     public void all(int count, Runnable each) throws InterruptedException {
-        var left = new AtomicInteger(count);
+        var remaining = new AtomicInteger(count);
         run(() -> {
-            while (left.getAndDecrement() > 0) {
-                one();
+            while (remaining.getAndDecrement() > 0) {
+                putOne();
                 each.run();
             }
         });
@@ -70,12 +70,12 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
         }
     }
 
-    private void one() {
+    private void putOne() {
         var key = key();
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
             put.put(key);
-            samples.done(System.nanoTime() - begun);
+            samples.done(System.nanoTime() - startNanos);
         } catch (RuntimeException e) {
             samples.failed(String.valueOf(e.getMessage()));
         }

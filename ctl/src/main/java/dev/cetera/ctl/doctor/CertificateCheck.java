@@ -56,17 +56,17 @@ final class CertificateCheck {
                     && members.reached().stream().anyMatch(each -> each.name().equals(member))) {
                 findings.notChecked(member, "the certificate of " + url + ": no TLS response from this host", "");
             }
-            chain.forEach(certificate -> judge(member, url, certificate, now, findings));
+            chain.forEach(certificate -> checkExpiry(member, url, certificate, now, findings));
         });
         var encryption = client.target().encryption();
-        read(encryption.certificate()).forEach(each -> judge(Findings.CLUSTER, "--cert", each, now, findings));
+        read(encryption.certificate()).forEach(each -> checkExpiry(Findings.CLUSTER, "--cert", each, now, findings));
         // Check only the CA that expires last, because a bundle may keep an old CA alongside its successor.
         read(encryption.authorities()).stream()
                 .max(Comparator.comparing(X509Certificate::getNotAfter))
-                .ifPresent(each -> judge(Findings.CLUSTER, "--cacert", each, now, findings));
+                .ifPresent(each -> checkExpiry(Findings.CLUSTER, "--cacert", each, now, findings));
     }
 
-    private static void judge(
+    private static void checkExpiry(
             String member, String source, X509Certificate certificate, Instant now, Findings findings) {
         var end = certificate.getNotAfter().toInstant();
         // Short-lived certificates are renewed automatically, usually after two thirds of their lifetime.

@@ -25,19 +25,19 @@ final class Recovery {
     /// Reports the recovery steps. Must run after all other checks, because it skips the members that they found
     /// faulty.
     static void report(List<StoppedMember> members, Findings findings) {
-        var sound = members.stream()
+        var usable = members.stream()
                 .filter(member -> member.configuration().contains(member.id()))
                 .filter(member -> !findings.isUnsafe(
                         member.name(), Check.HASH_MISMATCH, Check.ALARM_CORRUPT, Check.DIRECTORY_DAMAGED))
                 .toList();
-        var best = sound.stream()
+        var best = usable.stream()
                 .max(PROGRESS.thenComparing(member -> !isLearner(member)))
                 .orElse(null);
         if (best == null || best.configuration().v2Store().members().size() < 2) {
             return;
         }
         var voters = best.configuration().raft().voters();
-        long present = sound.stream()
+        long present = usable.stream()
                 .map(StoppedMember::id)
                 .distinct()
                 .filter(voters::contains)
@@ -58,7 +58,7 @@ final class Recovery {
         } else {
             steps.add("# Continue only if a majority of the " + voters.size() + " voters is lost for good.");
         }
-        long discarded = sound.stream()
+        long discarded = usable.stream()
                         .mapToLong(member -> member.log().lastIndex())
                         .max()
                         .orElseThrow()

@@ -17,7 +17,7 @@ public final class Command<S> {
 
     private final String use;
     private final String summary;
-    private final String story;
+    private final String description;
     private final List<Flag> flags;
     private final List<Flag> inherited;
     private final List<Flag> fixed;
@@ -28,7 +28,7 @@ public final class Command<S> {
     private Command(
             String use,
             String summary,
-            String story,
+            String description,
             List<Flag> flags,
             List<Flag> inherited,
             List<Flag> fixed,
@@ -36,7 +36,7 @@ public final class Command<S> {
             @Nullable Action<S> action) {
         this.use = use;
         this.summary = summary;
-        this.story = story;
+        this.description = description;
         this.flags = List.copyOf(flags);
         this.inherited = List.copyOf(inherited);
         this.fixed = List.copyOf(fixed);
@@ -67,7 +67,7 @@ public final class Command<S> {
     /// Returns a deep copy, which can be added to another group.
     public Command<S> copy() {
         var copies = children.stream().map(Command::copy).toList();
-        return new Command<>(use, summary, story, flags, inherited, fixed, copies, action);
+        return new Command<>(use, summary, description, flags, inherited, fixed, copies, action);
     }
 
     /// Returns a copy that accepts only the named flags. The others keep their defaults, which actions can still read.
@@ -76,7 +76,7 @@ public final class Command<S> {
         return new Command<>(
                 use,
                 summary,
-                story,
+                description,
                 flags.stream().filter(accepted).toList(),
                 inherited.stream().filter(accepted).toList(),
                 ownFlags().stream().filter(accepted.negate()).toList(),
@@ -102,8 +102,8 @@ public final class Command<S> {
         return summary;
     }
 
-    String story() {
-        return story;
+    String description() {
+        return description;
     }
 
     public List<Command<S>> children() {
@@ -147,7 +147,7 @@ public final class Command<S> {
     }
 
     /// Returns the flags inherited from ancestors.
-    List<Flag> flagsFromAbove() {
+    List<Flag> ancestorFlags() {
         var all = new ArrayList<Flag>();
         for (var each = parent; each != null; each = each.parent) {
             all.addAll(each.inherited);
@@ -157,7 +157,7 @@ public final class Command<S> {
 
     List<Flag> allFlags() {
         var all = new ArrayList<>(ownFlags());
-        all.addAll(flagsFromAbove());
+        all.addAll(ancestorFlags());
         return all;
     }
 
@@ -165,17 +165,17 @@ public final class Command<S> {
     @Nullable
     Command<S> child(String word) {
         @Nullable Command<S> found = null;
-        int beginning = 0;
+        int prefixMatches = 0;
         for (var child : children) {
             if (child.name().equals(word)) {
                 return child;
             }
             if (child.name().startsWith(word)) {
                 found = child;
-                beginning++;
+                prefixMatches++;
             }
         }
-        return beginning == 1 ? found : null;
+        return prefixMatches == 1 ? found : null;
     }
 
     /// Returns the commands that may have been meant by `word`. If no child is similar, those of the subgroups are

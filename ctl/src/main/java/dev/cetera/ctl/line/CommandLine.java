@@ -123,7 +123,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
                 if (each.startsWith("--")) {
                     longFlag(each);
                 } else if (each.startsWith("-") && each.length() > 1) {
-                    letters(each);
+                    shortFlags(each);
                 } else {
                     words.add(each);
                 }
@@ -142,33 +142,33 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
                 throw new UsageException("unknown flag: --" + name);
             }
             if (equals >= 0) {
-                give(flag, body.substring(equals + 1));
+                set(flag, body.substring(equals + 1));
             } else if (flag.kind() == Flag.Kind.BOOL) {
-                give(flag, "true");
+                set(flag, "true");
             } else {
-                give(flag, value("flag needs an argument: --" + name));
+                set(flag, value("flag needs an argument: --" + name));
             }
         }
 
-        private void letters(String argument) throws UsageException {
+        private void shortFlags(String argument) throws UsageException {
             for (int i = 1; i < argument.length(); i++) {
                 char letter = argument.charAt(i);
-                var flag = flags.byLetter(letter);
+                var flag = flags.byShorthand(letter);
                 if (flag == null) {
                     throw new UsageException("unknown shorthand flag: '" + letter + "' in " + argument.charAt(0)
                             + argument.substring(i));
                 }
                 var rest = argument.substring(i + 1);
                 if (rest.startsWith("=")) {
-                    give(flag, rest.substring(1));
+                    set(flag, rest.substring(1));
                     return;
                 }
                 if (flag.kind() != Flag.Kind.BOOL) {
                     var missing = "flag needs an argument: '" + letter + "' in -" + argument.substring(i);
-                    give(flag, rest.isEmpty() ? value(missing) : rest);
+                    set(flag, rest.isEmpty() ? value(missing) : rest);
                     return;
                 }
-                give(flag, "true");
+                set(flag, "true");
             }
         }
 
@@ -179,9 +179,9 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
             return line.get(next++);
         }
 
-        private void give(Flag flag, String value) throws UsageException {
+        private void set(Flag flag, String value) throws UsageException {
             try {
-                flags.give(flag, value);
+                flags.set(flag, value);
             } catch (IllegalArgumentException e) {
                 var named =
                         flag.shorthand().isEmpty() ? "--" + flag.name() : "-" + flag.shorthand() + ", --" + flag.name();

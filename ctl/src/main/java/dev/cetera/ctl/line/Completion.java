@@ -37,7 +37,7 @@ public final class Completion {
     }
 
     private final String program;
-    private final List<CommandPath> places = new ArrayList<>();
+    private final List<CommandPath> commandPaths = new ArrayList<>();
 
     public Completion(Command<?> root) {
         this.program = root.name();
@@ -45,17 +45,17 @@ public final class Completion {
     }
 
     private void collect(Command<?> command, String path) {
-        places.add(new CommandPath(path, command));
+        commandPaths.add(new CommandPath(path, command));
         command.children().forEach(child -> collect(child, path + " " + child.name()));
     }
 
     // Shared by all shells
 
     /// Returns the flags that take a value and match the predicate, as the alternatives of a shell pattern.
-    private String valued(Predicate<Flag> so) {
-        return places.stream()
+    private String valueFlags(Predicate<Flag> filter) {
+        return commandPaths.stream()
                 .flatMap(commandPath -> commandPath.flags().stream())
-                .filter(flag -> flag.kind() != Flag.Kind.BOOL && so.test(flag))
+                .filter(flag -> flag.kind() != Flag.Kind.BOOL && filter.test(flag))
                 .flatMap(flag -> flag.shorthand().isEmpty()
                         ? Stream.of("--" + flag.name())
                         : Stream.of("--" + flag.name(), "-" + flag.shorthand()))
@@ -69,7 +69,7 @@ public final class Completion {
     }
 
     private String paths() {
-        return places.stream()
+        return commandPaths.stream()
                 .map(CommandPath::path)
                 .filter(path -> !path.isEmpty())
                 .map(path -> '"' + path + '"')
@@ -80,8 +80,8 @@ public final class Completion {
         return CHOICES.stream().map(each).collect(Collectors.joining());
     }
 
-    private String places(Function<CommandPath, String> each) {
-        return places.stream().map(each).collect(Collectors.joining());
+    private String forEachCommand(Function<CommandPath, String> each) {
+        return commandPaths.stream().map(each).collect(Collectors.joining());
     }
 
     private static String quoted(String text) {
@@ -93,8 +93,8 @@ public final class Completion {
     /// Returns the bash script, to be sourced.
     public String bash() {
         return BASH.replace("PROGRAM", program)
-                .replace("VALUED", valued(flag -> true))
-                .replace("FILES", valued(Completion::isFile))
+                .replace("VALUED", valueFlags(flag -> true))
+                .replace("FILES", valueFlags(Completion::isFile))
                 .replace("PATHS", paths())
                 .replace(
                         "CHOICES\n",
@@ -102,7 +102,7 @@ public final class Completion {
                                 .formatted(each.flags(), each.values())))
                 .replace(
                         "PLACES\n",
-                        places(each -> "        \"%s\") commands='%s' flags='%s' ;;\n"
+                        forEachCommand(each -> "        \"%s\") commands='%s' flags='%s' ;;\n"
                                 .formatted(each.path(), commands(each), flags(each))));
     }
 
@@ -154,8 +154,8 @@ public final class Completion {
     /// Returns the zsh script, to be sourced or installed as `_ceteractl` in `fpath`.
     public String zsh() {
         return ZSH.replace("PROGRAM", program)
-                .replace("VALUED", valued(flag -> true))
-                .replace("FILES", valued(Completion::isFile))
+                .replace("VALUED", valueFlags(flag -> true))
+                .replace("FILES", valueFlags(Completion::isFile))
                 .replace("PATHS", paths())
                 .replace(
                         "CHOICES\n",
@@ -163,7 +163,7 @@ public final class Completion {
                                 "        (%s) compadd -- %s; return ;;\n".formatted(each.flags(), each.values())))
                 .replace(
                         "PLACES\n",
-                        places(each -> "        (\"%s\") commands=(%s)\n            flags=(%s) ;;\n"
+                        forEachCommand(each -> "        (\"%s\") commands=(%s)\n            flags=(%s) ;;\n"
                                 .formatted(
                                         each.path(),
                                         each.command().children().stream()
@@ -174,8 +174,8 @@ public final class Completion {
                                                 .collect(Collectors.joining(" ")))));
     }
 
-    private static String described(String name, String what) {
-        return quoted(name + ":" + what.replace(":", "\\:"));
+    private static String described(String name, String description) {
+        return quoted(name + ":" + description.replace(":", "\\:"));
     }
 
     private static final String ZSH = """
@@ -217,9 +217,9 @@ public final class Completion {
     /// Returns the fish script, to be sourced or installed in fish's completions directory.
     public String fish() {
         return FISH.replace("PROGRAM", program)
-                        .replace("VALUED", valued(flag -> true).replace("|", " "))
+                        .replace("VALUED", valueFlags(flag -> true).replace("|", " "))
                         .replace("PATHS", paths().replace("|", " "))
-                + places(this::fish);
+                + forEachCommand(this::fish);
     }
 
     private String fish(CommandPath commandPath) {

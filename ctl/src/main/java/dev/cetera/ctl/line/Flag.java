@@ -54,7 +54,7 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
     }
 
     /// Returns the flag and its default, as shown in help.
-    String described() {
+    String synopsis() {
         var value = switch (kind) {
             case TEXT -> GoStrconv.quote(initial);
             case LIST -> "[" + initial + "]";

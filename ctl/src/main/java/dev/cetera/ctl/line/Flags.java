@@ -79,7 +79,7 @@ public final class Flags {
     }
 
     @Nullable
-    Flag byLetter(char letter) {
+    Flag byShorthand(char letter) {
         for (var flag : known.values()) {
             if (flag.shorthand().equals(String.valueOf(letter))) {
                 return flag;
@@ -88,7 +88,7 @@ public final class Flags {
         return null;
     }
 
-    void give(Flag flag, String value) {
+    void set(Flag flag, String value) {
         flag.check(value);
         var before = values.get(flag.name());
         var repeated = flag.kind() == Flag.Kind.LIST && before != null && isGiven(flag.name());

@@ -32,15 +32,15 @@ public final class Help {
             columns(page, "\t", rows);
             page.append('\n');
         }
-        if (!command.story().isEmpty()) {
-            section(page, "DESCRIPTION", command.story().strip().lines().toList());
+        if (!command.description().isEmpty()) {
+            section(page, "DESCRIPTION", command.description().strip().lines().toList());
         }
         var own = new ArrayList<>(command.ownFlags());
         if (trigger == Trigger.INSTEAD_OF_A_COMMAND) {
             own.add(Flag.bool("help", false, "show help for " + command.name()).or("h"));
         }
         options(page, "OPTIONS", own);
-        options(page, "GLOBAL OPTIONS", command.flagsFromAbove());
+        options(page, "GLOBAL OPTIONS", command.ancestorFlags());
         return page.toString();
     }
 
@@ -52,9 +52,9 @@ public final class Help {
 
     private record Row(String left, String right) {}
 
-    private static void list(Command<?> group, String above, List<Row> rows) {
+    private static void list(Command<?> group, String prefix, List<Row> rows) {
         for (var child : group.children()) {
-            var name = above + child.name();
+            var name = prefix + child.name();
             if (child.action() != null) {
                 rows.add(new Row(name, child.summary()));
             }
@@ -75,7 +75,7 @@ public final class Help {
         page.append(title).append(":\n");
         var rows = flags.stream()
                 .sorted(Comparator.comparing(Flag::name))
-                .map(flag -> new Row(flag.described(), flag.usage()))
+                .map(flag -> new Row(flag.synopsis(), flag.usage()))
                 .toList();
         columns(page, "", rows);
         page.append('\n');
@@ -83,7 +83,7 @@ public final class Help {
 
     private static void columns(StringBuilder page, String indent, List<Row> rows) {
         int widest = rows.stream().mapToInt(row -> row.left().length()).max().orElse(0);
-        int column = stopAfter(widest);
+        int column = nextTabStop(widest);
         for (var row : rows) {
             int tabs = (column - row.left().length() + TAB - 1) / TAB;
             page.append(indent)
@@ -94,7 +94,7 @@ public final class Help {
         }
     }
 
-    private static int stopAfter(int width) {
+    private static int nextTabStop(int width) {
         return (width + 1 + TAB - 1) / TAB * TAB;
     }
 }

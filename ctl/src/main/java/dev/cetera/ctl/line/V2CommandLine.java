@@ -113,7 +113,7 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
             }
             var value = parts.length == 2 ? parts[1] : isBoolean ? "true" : words.get(next++);
             try {
-                flags.give(flag, value);
+                flags.set(flag, value);
             } catch (IllegalArgumentException invalid) {
                 var what = isBoolean ? "invalid boolean value %s for -%s: " : "invalid value %s for flag -%s: ";
                 var why = invalid instanceof GoStrconv.RangeException ? "value out of range" : "parse error";

@@ -43,21 +43,21 @@ public record Migration(Backend backend, long upTo) {
     /// Migrates the nodes through a transformer process. It reads concatenated JSON nodes, and writes protobuf
     /// key-values, each prefixed with its 8-byte little-endian length.
     public void madeBy(Process program, List<V2Node> nodes) throws IOException, InterruptedException {
-        var told = Thread.ofVirtual().name("transformer").start(() -> tell(program.getOutputStream(), nodes));
-        try (var answers = new DataInputStream(program.getInputStream())) {
+        var writer = Thread.ofVirtual().name("transformer").start(() -> writeNodes(program.getOutputStream(), nodes));
+        try (var output = new DataInputStream(program.getInputStream())) {
             var length = new byte[Long.BYTES];
             while (true) {
                 try {
-                    answers.readFully(length);
+                    output.readFully(length);
                 } catch (EOFException e) {
                     break;
                 }
                 var size =
                         ByteBuffer.wrap(length).order(ByteOrder.LITTLE_ENDIAN).getLong();
-                put(KeyValue.of(answers.readNBytes(Math.toIntExact(size))));
+                put(KeyValue.of(output.readNBytes(Math.toIntExact(size))));
             }
         }
-        told.join();
+        writer.join();
         int code = program.waitFor();
         if (code != 0) {
             throw new IOException("exit status " + code);
@@ -66,7 +66,7 @@ public record Migration(Backend backend, long upTo) {
     }
 
     /// Writes the nodes to the transformer. If it exits early, its exit code reports the failure.
-    private static void tell(OutputStream program, List<V2Node> nodes) {
+    private static void writeNodes(OutputStream program, List<V2Node> nodes) {
         try (program) {
             for (var node : nodes) {
                 program.write(json(node).getBytes(StandardCharsets.UTF_8));

@@ -50,20 +50,20 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
     public void writeWithV3(Path targetSnap, Path targetWal) throws IOException {
         var log = MemberLog.read(disk, snapDirectory, walDirectory);
         var copy = Files.copy(snapDirectory.resolve("db"), targetSnap.resolve("db"));
-        long contained;
+        long consistentIndex;
         try (var backend = dev.cetera.schema.Snapshot.of(disk, copy)) {
-            contained = backend.consistentIndex();
+            consistentIndex = backend.consistentIndex();
         }
-        if (log.snapshot() != null && contained < log.snapshot().meta().index()) {
+        if (log.snapshot() != null && consistentIndex < log.snapshot().meta().index()) {
             throw new IOException("the backend is older than the latest snapshot; start and stop the member first");
         }
-        write(log, contained, targetSnap, targetWal);
+        write(log, consistentIndex, targetSnap, targetWal);
     }
 
     /// Writes the new member's backend, snapshot and WAL.
     ///
-    /// @param contained the backend's consistent index; later v3 entries are carried over into the new WAL
-    private void write(MemberLog log, long contained, Path targetSnap, Path targetWal) throws IOException {
+    /// @param consistentIndex v3 entries after this index are carried over into the new WAL
+    private void write(MemberLog log, long consistentIndex, Path targetSnap, Path targetWal) throws IOException {
         var store = new V2Store();
         var members = new Members(store);
         var random = new SecureRandom();
@@ -71,7 +71,7 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         var pending = new ArrayList<byte[]>();
         Wal.SnapshotMark end;
         try {
-            end = replay(log, store, members, contained, pending);
+            end = replay(log, store, members, consistentIndex, pending);
             if (Feature.BACKEND_MEMBERSHIP.in(members.now().version())) {
                 throw new IOException("this cluster version has no v2 store; use 'snapshot save'");
             }
@@ -99,9 +99,9 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         }
     }
 
-    /// Applies the log to the store, collects the v3 entries after `contained`, and returns where the log ends.
+    /// Applies the log to the store, collects the v3 entries after `consistentIndex`, and returns where the log ends.
     private static Wal.SnapshotMark replay(
-            MemberLog log, V2Store store, Members members, long contained, List<byte[]> pending)
+            MemberLog log, V2Store store, Members members, long consistentIndex, List<byte[]> pending)
             throws IOException, V2FormatException, MalformedException {
         var end = Wal.SnapshotMark.NONE;
         if (log.snapshot() != null) {
@@ -120,7 +120,7 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
                     && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3(var request)) {
                 if (Members.concerns(request)) {
                     var _ = members.apply(request);
-                } else if (entry.index() > contained) {
+                } else if (entry.index() > consistentIndex) {
                     pending.add(entry.data());
                 }
             }

@@ -99,21 +99,21 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
 
     private static List<V2Node> nodes(V2Store store, long unixNanos) {
         var found = new ArrayList<V2Node>();
-        var waiting = new ArrayDeque<V2Node>();
+        var stack = new ArrayDeque<V2Node>();
         if (store.get(V2Store.KEYS, V2Store.Depth.TREE, unixNanos) instanceof V2Outcome.Done(var event)) {
-            waiting.push(event.node());
+            stack.push(event.node());
         }
-        while (!waiting.isEmpty()) {
-            var node = waiting.pop();
-            found.add(named(node));
+        while (!stack.isEmpty()) {
+            var node = stack.pop();
+            found.add(withClientPath(node));
             if (node.nodes() != null) {
-                node.nodes().reversed().forEach(waiting::push);
+                node.nodes().reversed().forEach(stack::push);
             }
         }
         return found;
     }
 
-    private static V2Node named(V2Node node) {
+    private static V2Node withClientPath(V2Node node) {
         var path = node.key().substring(V2Store.KEYS.length());
         return new V2Node(
                 path.isEmpty() ? "/" : path,

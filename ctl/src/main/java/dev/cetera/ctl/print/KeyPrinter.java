@@ -102,19 +102,19 @@ public final class KeyPrinter {
 
     public static Printable watch(WatchResponse answer) {
         // Omit the protocol-level fields, such as the watch ID.
-        var told = WatchResponse.newBuilder()
+        var visible = WatchResponse.newBuilder()
                 .setHeader(answer.getHeader())
                 .addAllEvents(answer.getEventsList())
                 .setCompactRevision(answer.getCompactRevision())
                 .setCanceled(answer.getCanceled())
                 .setCreated(answer.getCreated())
                 .build();
-        return Printable.of(told, out -> told.getEventsList().forEach(event -> simple(out, event)))
+        return Printable.of(visible, out -> visible.getEventsList().forEach(event -> simple(out, event)))
                 .withFields(out -> {
-                    Printable.header(out, told.getHeader());
-                    told.getEventsList().forEach(event -> fields(out, event));
+                    Printable.header(out, visible.getHeader());
+                    visible.getEventsList().forEach(event -> fields(out, event));
                 })
-                .withJson(() -> json(told));
+                .withJson(() -> json(visible));
     }
 
     private static void simple(Output out, Event event) {
@@ -138,13 +138,13 @@ public final class KeyPrinter {
         answer.getEventsList().forEach(event -> events.add(JsonPrinter.of(event)));
         // In etcdctl, a compaction response comes from the server and has an empty event list. Other responses without
         // events are created by the client and have a null list.
-        var none = answer.getCompactRevision() != 0 ? "[]" : "null";
+        var noEvents = answer.getCompactRevision() != 0 ? "[]" : "null";
         return new JsonPrinter()
                 .open()
                 .name("Header")
                 .message(answer.getHeader())
                 .name("Events")
-                .raw(events.isEmpty() ? none : "[" + String.join(",", events) + "]")
+                .raw(events.isEmpty() ? noEvents : "[" + String.join(",", events) + "]")
                 .name("CompactRevision")
                 .raw(answer.getCompactRevision())
                 .name("Canceled")

@@ -61,7 +61,7 @@ public final class LeasePrinter {
     }
 
     public static Printable timeToLive(LeaseTimeToLiveResponse answer, Keys keys) {
-        return Printable.of(answer, out -> out.line(told(answer, keys)))
+        return Printable.of(answer, out -> out.line(describe(answer, keys)))
                 .withFields(out -> {
                     fields(out, answer.getHeader(), answer.getID(), answer.getTTL());
                     out.field("GrantedTTL", answer.getGrantedTTL());
@@ -81,7 +81,7 @@ public final class LeasePrinter {
                 .withProtobuf(answer.getHeader()::toByteString);
     }
 
-    private static String told(LeaseTimeToLiveResponse answer, Keys keys) {
+    private static String describe(LeaseTimeToLiveResponse answer, Keys keys) {
         var lease = "lease " + HexIds.lease(answer.getID());
         if (answer.getGrantedTTL() == 0 && answer.getTTL() == -1) {
             return lease + " already expired";

@@ -13,8 +13,8 @@ import java.util.function.LongFunction;
 /// A progress bar that is redrawn on one terminal line, such as `12 / 60 Booooooom !  20.00% 48s`. Any thread may
 /// report progress; a dedicated thread draws.
 public final class ProgressBar implements AutoCloseable {
-    private static final long REDRAWN_MILLIS = 200;
-    private static final long LONG_MILLIS = 500;
+    private static final long REDRAW_INTERVAL_MILLIS = 200;
+    private static final long DISPLAY_DELAY_MILLIS = 500;
 
     private final AtomicLong done = new AtomicLong();
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -22,11 +22,11 @@ public final class ProgressBar implements AutoCloseable {
     private final int width;
     private final long total;
     private final LongFunction<String> unit;
-    private final long begun;
-    private final Thread drawing;
+    private final long startNanos;
+    private final Thread drawThread;
 
     @GuardedBy("this")
-    private boolean seen;
+    private boolean displayed;
 
     /// When the progress bar is displayed.
     public enum Visibility {
@@ -51,30 +51,30 @@ public final class ProgressBar implements AutoCloseable {
         this.width = width;
         this.total = total;
         this.unit = unit;
-        this.begun = System.nanoTime();
-        this.drawing = Thread.ofPlatform().name("progress").daemon().start(() -> drawOnAndOn(when));
+        this.startNanos = System.nanoTime();
+        this.drawThread = Thread.ofPlatform().name("progress").daemon().start(() -> drawLoop(when));
     }
 
     public void add(long more) {
         done.addAndGet(more);
     }
 
-    private void drawOnAndOn(Visibility when) {
+    private void drawLoop(Visibility when) {
         try {
-            if (when == Visibility.WHEN_IT_TAKES_LONG && ended.await(LONG_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (when == Visibility.WHEN_IT_TAKES_LONG && ended.await(DISPLAY_DELAY_MILLIS, TimeUnit.MILLISECONDS)) {
                 return;
             }
             do {
                 draw(Stage.RUNNING);
-            } while (!ended.await(REDRAWN_MILLIS, TimeUnit.MILLISECONDS));
+            } while (!ended.await(REDRAW_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private synchronized void draw(Stage stage) {
-        seen = true;
-        out.print("\r" + line(done.get(), total, unit, System.nanoTime() - begun, stage, width));
+        displayed = true;
+        out.print("\r" + line(done.get(), total, unit, System.nanoTime() - startNanos, stage, width));
         out.flush();
     }
 
@@ -83,12 +83,12 @@ public final class ProgressBar implements AutoCloseable {
     public void close() {
         ended.countDown();
         try {
-            drawing.join();
+            drawThread.join();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         synchronized (this) {
-            if (seen) {
+            if (displayed) {
                 draw(Stage.ENDED);
                 out.println();
             }
@@ -100,14 +100,14 @@ public final class ProgressBar implements AutoCloseable {
         var counters = " " + unit.apply(done) + " / " + unit.apply(total) + " ";
         var percent = String.format(Locale.ROOT, " %6.2f%%", 100.0 * done / total);
         var time = time(done, total, nanos, stage);
-        int room = width - counters.length() - percent.length() - time.length() - 2;
+        int barWidth = width - counters.length() - percent.length() - time.length() - 2;
         var line = new StringBuilder(counters);
-        if (room > 0) {
-            int filled = Math.clamp((long) Math.ceil((double) room * done / total), 0, room);
+        if (barWidth > 0) {
+            int filled = Math.clamp((long) Math.ceil((double) barWidth * done / total), 0, barWidth);
             line.append('B')
-                    .append("o".repeat(filled == room || filled == 0 ? filled : filled - 1))
-                    .append(filled == room || filled == 0 ? "" : "m")
-                    .append(" ".repeat(room - filled))
+                    .append("o".repeat(filled == barWidth || filled == 0 ? filled : filled - 1))
+                    .append(filled == barWidth || filled == 0 ? "" : "m")
+                    .append(" ".repeat(barWidth - filled))
                     .append('!');
         }
         return line.append(percent).append(time).toString();

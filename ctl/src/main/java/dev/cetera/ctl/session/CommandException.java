@@ -7,7 +7,7 @@ public final class CommandException extends Exception {
     private static final long serialVersionUID = 1;
     private final ExitCode exit;
     private final int code;
-    private final boolean told;
+    private final boolean reported;
 
     public CommandException(ExitCode exit, @Nullable String message) {
         this(exit, exit.code(), message);
@@ -17,14 +17,14 @@ public final class CommandException extends Exception {
         super(String.valueOf(message), null, false, false);
         this.exit = exit;
         this.code = code;
-        this.told = false;
+        this.reported = false;
     }
 
     private CommandException(ExitCode exit) {
         super("", null, false, false);
         this.exit = exit;
         this.code = exit.code();
-        this.told = true;
+        this.reported = true;
     }
 
     public static CommandException badArguments(String message) {
@@ -51,6 +51,6 @@ public final class CommandException extends Exception {
     }
 
     public boolean isTold() {
-        return told;
+        return reported;
     }
 }

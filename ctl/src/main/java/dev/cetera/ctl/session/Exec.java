@@ -10,15 +10,15 @@ import java.util.Map;
 /// Runs the child processes of commands. They share this process's output streams.
 public final class Exec {
     /// The variable in which `bin/ceteractl` saves the user's `LC_ALL` before overriding it for Java.
-    private static final String LOCALE = "CETERA_LC_ALL";
+    private static final String SAVED_LOCALE_VARIABLE = "CETERA_LC_ALL";
 
     /// The offset that Java adds to the signal number in the exit code of a killed process.
-    private static final int SIGNALED = 128;
+    private static final int SIGNAL_EXIT_OFFSET = 128;
 
     private Exec() {}
 
     /// Returns Go's name for a terminating signal.
-    private static String signal(int number) {
+    private static String signalName(int number) {
         return switch (number) {
             case 1 -> "hangup";
             case 2 -> "interrupt";
@@ -35,7 +35,7 @@ public final class Exec {
 
     /// Restores the user's `LC_ALL` in a child's environment.
     private static void restoreLocale(Map<String, String> environment) {
-        var locale = environment.remove(LOCALE);
+        var locale = environment.remove(SAVED_LOCALE_VARIABLE);
         if (locale == null) {
             return;
         }
@@ -58,8 +58,8 @@ public final class Exec {
         session.terminal().out().flush();
         try {
             int code = start(command, more).waitFor();
-            return code > SIGNALED
-                    ? new Outcome(255, "signal: " + signal(code - SIGNALED))
+            return code > SIGNAL_EXIT_OFFSET
+                    ? new Outcome(255, "signal: " + signalName(code - SIGNAL_EXIT_OFFSET))
                     : new Outcome(code, code == 0 ? "" : "exit status " + code);
         } catch (IOException e) {
             return new Outcome(1, String.valueOf(e.getMessage()));

@@ -88,7 +88,7 @@ public final class GlobalFlags {
             }
         }
         rest.forEach((name, value) -> {
-            if (name.startsWith(PREFIX) && !OTHERS.contains(name)) {
+            if (name.startsWith(PREFIX) && !NON_FLAG_VARIABLES.contains(name)) {
                 warnings.warn("unrecognized environment variable " + name + "=" + value);
             }
         });
@@ -113,7 +113,8 @@ public final class GlobalFlags {
         return release;
     }
 
-    private static final List<String> OTHERS = List.of("ETCDCTL_API", "ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
+    private static final List<String> NON_FLAG_VARIABLES =
+            List.of("ETCDCTL_API", "ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
 
     /// Receives warnings about environment variables.
     public interface Warnings {
@@ -121,14 +122,14 @@ public final class GlobalFlags {
     }
 
     /// Returns all flag values as environment variable assignments, with passwords and tokens omitted.
-    static List<String> told(Flags flags) {
+    static List<String> debugLines(Flags flags) {
         return ALL.stream()
                 .sorted(Comparator.comparing(Flag::name))
-                .map(flag -> variable(flag) + "=" + told(flag, flags))
+                .map(flag -> variable(flag) + "=" + debugValue(flag, flags))
                 .toList();
     }
 
-    private static String told(Flag flag, Flags flags) {
+    private static String debugValue(Flag flag, Flags flags) {
         return switch (flag.kind()) {
             case LIST -> "[" + flags.text(flag.name()) + "]";
             case DURATION -> GoDuration.text(flags.duration(flag.name()));
@@ -195,19 +196,19 @@ public final class GlobalFlags {
         }
         var certificate = file(flags, "cert");
         var key = file(flags, "key");
-        var authorities = file(flags, "cacert");
+        var caFile = file(flags, "cacert");
         var domain = flags.is("insecure-discovery") ? "" : flags.text("discovery-srv");
-        var wanted = certificate != null
+        var useTls = certificate != null
                 || key != null
-                || authorities != null
+                || caFile != null
                 || !domain.isEmpty()
                 || !flags.is("insecure-transport");
         return new Target.Encryption(
-                authorities,
+                caFile,
                 certificate,
                 key,
                 domain.isEmpty() ? null : domain,
-                wanted ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
+                useTls ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
                 flags.is("insecure-skip-tls-verify") ? Target.Checks.NONE : Target.Checks.ALL);
     }
 

@@ -18,20 +18,20 @@ public final class PasswordPrompt {
         if (console.isPresent()) {
             // With a shutdown hook open, the JVM handles signals and restores terminal echo on exit.
             try (var _ = Signals.last(() -> {})) {
-                var typed = console.get().readPassword("%s", prompt);
-                return typed == null ? "" : new String(typed);
+                var chars = console.get().readPassword("%s", prompt);
+                return chars == null ? "" : new String(chars);
             }
         }
         terminal.out().print(prompt);
         terminal.out().flush();
-        var line = unseen();
+        var line = readWithoutEcho();
         terminal.out().println();
         return line;
     }
 
     /// Reads a line with echo off. The input may be a terminal even without a console, which Java also withholds if
     /// only the output is redirected.
-    private String unseen() throws IOException {
+    private String readWithoutEcho() throws IOException {
         // Restore echo on a signal too.
         var signals = Signals.last(() -> terminal.echo().accept(Terminal.Echo.ON));
         try {

@@ -33,14 +33,14 @@ public final class ProtoMessages {
     }
 
     public static WatchResponse watch(WatchBatch batch) {
-        var answer = WatchResponse.newBuilder().setHeader(header(batch.header()));
+        var response = WatchResponse.newBuilder().setHeader(header(batch.header()));
         for (var event : batch.events()) {
             var message = Event.newBuilder()
                     .setType(event.isPut() ? Event.EventType.PUT : Event.EventType.DELETE)
                     .setKv(pair(event.kv()));
             event.previous().ifPresent(previous -> message.setPrevKv(pair(previous)));
-            answer.addEvents(message);
+            response.addEvents(message);
         }
-        return answer.build();
+        return response.build();
     }
 }

@@ -40,14 +40,14 @@ import org.jspecify.annotations.Nullable;
 /// the session. Confined to the thread that runs the command.
 public final class Session implements AutoCloseable {
     /// The error messages that indicate that no member responded.
-    private static final List<String> UNANSWERED = List.of("context deadline exceeded", "unhealthy cluster");
+    private static final List<String> NO_RESPONSE_ERRORS = List.of("context deadline exceeded", "unhealthy cluster");
 
     private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
 
     private final CommandLine<Session> line;
     private final List<String> arguments;
     private final Terminal terminal;
-    private final List<Runnable> open = new ArrayList<>();
+    private final List<Runnable> cleanups = new ArrayList<>();
     private final List<Target> targets = new ArrayList<>();
     private @Nullable Rpc rpc;
     private @Nullable Target target;
@@ -179,7 +179,7 @@ public final class Session implements AutoCloseable {
     public Target target() throws CommandException, IOException {
         if (target == null) {
             if (flags().is("debug")) {
-                GlobalFlags.told(flags()).forEach(terminal.err()::println);
+                GlobalFlags.debugLines(flags()).forEach(terminal.err()::println);
             }
             target = GlobalFlags.target(flags(), passwords());
             targets.add(target);
@@ -233,9 +233,9 @@ public final class Session implements AutoCloseable {
     /// Opens an additional connection, which closes with the session.
     public Rpc connect(Target to) throws CommandException {
         try {
-            var made = Rpc.to(to);
-            open.add(made::close);
-            return made;
+            var opened = Rpc.to(to);
+            cleanups.add(opened::close);
+            return opened;
         } catch (RpcException e) {
             throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
         } catch (IllegalArgumentException e) {
@@ -251,8 +251,8 @@ public final class Session implements AutoCloseable {
     /// Like [#client()], but waits a limited time for a connection. For operations that would otherwise wait
     /// indefinitely.
     public Client connected() throws CommandException, IOException {
-        var dialing = flags().duration("dial-timeout");
-        var limit = dialing.compareTo(timeout()) > 0 ? dialing : timeout();
+        var dialTimeout = flags().duration("dial-timeout");
+        var limit = dialTimeout.compareTo(timeout()) > 0 ? dialTimeout : timeout();
         return client(target(), to -> to.connected(limit));
     }
 
@@ -261,12 +261,12 @@ public final class Session implements AutoCloseable {
         return client(to, Target::client);
     }
 
-    private Client client(Target to, Function<Target, Client> way) throws CommandException {
+    private Client client(Target to, Function<Target, Client> factory) throws CommandException {
         targets.add(to);
         try {
-            var made = way.apply(to);
-            open.add(made::close);
-            return made;
+            var opened = factory.apply(to);
+            cleanups.add(opened::close);
+            return opened;
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.told(e));
         } catch (IllegalArgumentException e) {
@@ -278,7 +278,7 @@ public final class Session implements AutoCloseable {
     /// an empty list.
     public List<String> troubles(CommandException failure) throws InterruptedException {
         var message = String.valueOf(failure.getMessage());
-        if (UNANSWERED.stream().noneMatch(message::contains)) {
+        if (NO_RESPONSE_ERRORS.stream().noneMatch(message::contains)) {
             return List.of();
         }
         var diagnoses = new ArrayList<Supplier<Optional<String>>>();
@@ -292,7 +292,7 @@ public final class Session implements AutoCloseable {
 
     /// Registers an action to run when the session closes.
     public void atEnd(Runnable last) {
-        open.add(last);
+        cleanups.add(last);
     }
 
     /// Makes an idempotent call, which may be retried.
@@ -359,7 +359,7 @@ public final class Session implements AutoCloseable {
     @Override
     public void close() {
         terminal.out().flush();
-        open.reversed().forEach(Runnable::run);
-        open.clear();
+        cleanups.reversed().forEach(Runnable::run);
+        cleanups.clear();
     }
 }

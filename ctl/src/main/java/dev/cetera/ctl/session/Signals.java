@@ -14,18 +14,18 @@ import java.util.concurrent.TimeUnit;
 /// While no instance is open, a signal [ends the process immediately][#endProgram]. Confined to the thread that runs
 /// the command; instances are closed in reverse order of opening.
 public final class Signals implements AutoCloseable {
-    private static final long TIDY_SECONDS = 10;
+    private static final long GRACE_PERIOD_SECONDS = 10;
 
     /// The JVM's own handlers by signal name, saved while the OS default action is installed. Empty while the JVM
     /// handles the signals.
-    private static final Map<String, Object> PUT_ASIDE = new HashMap<>();
+    private static final Map<String, Object> JVM_HANDLERS = new HashMap<>();
 
     private final Thread hook;
     private final boolean outermost;
 
     private Signals(Runnable hook) {
         this.hook = new Thread(hook);
-        this.outermost = !PUT_ASIDE.isEmpty();
+        this.outermost = !JVM_HANDLERS.isEmpty();
     }
 
     /// Restores the OS default action, so that a signal kills the process. The JVM would instead exit with a code,
@@ -35,31 +35,31 @@ public final class Signals implements AutoCloseable {
             return; // PID 1, as in a container, ignores the default action and must exit by itself
         }
         try {
-            var byDefault = Objects.requireNonNull(
+            var defaultHandler = Objects.requireNonNull(
                     Class.forName("sun.misc.SignalHandler").getField("SIG_DFL").get(null));
             for (var signal : List.of("HUP", "INT", "TERM")) {
-                PUT_ASIDE.put(signal, handle(signal, byDefault));
+                JVM_HANDLERS.put(signal, setHandler(signal, defaultHandler));
             }
         } catch (ReflectiveOperationException e) {
             return; // with -Xrs, the JVM has installed no handlers
         }
     }
 
-    private static void leaveToJvm() {
+    private static void restoreJvmHandlers() {
         try {
-            for (var each : PUT_ASIDE.entrySet()) {
-                var _ = handle(each.getKey(), each.getValue());
+            for (var each : JVM_HANDLERS.entrySet()) {
+                var _ = setHandler(each.getKey(), each.getValue());
             }
         } catch (ReflectiveOperationException impossible) {
             throw new IllegalStateException("cannot restore the previous signal handler", impossible);
         }
-        PUT_ASIDE.clear();
+        JVM_HANDLERS.clear();
     }
 
     /// Installs a signal handler. Uses reflection because referencing `sun.misc` causes compiler warnings.
     ///
     /// @return the previous handler
-    private static Object handle(String signal, Object handler) throws ReflectiveOperationException {
+    private static Object setHandler(String signal, Object handler) throws ReflectiveOperationException {
         var signalType = Class.forName("sun.misc.Signal");
         var handlerType = Class.forName("sun.misc.SignalHandler");
         var named = signalType.getConstructor(String.class).newInstance(signal);
@@ -74,7 +74,7 @@ public final class Signals implements AutoCloseable {
         return last(() -> {
             then.run();
             try {
-                TimeUnit.SECONDS.sleep(TIDY_SECONDS);
+                TimeUnit.SECONDS.sleep(GRACE_PERIOD_SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -91,7 +91,7 @@ public final class Signals implements AutoCloseable {
     /// Like [#on], but without a grace period: the JVM exits as soon as `then` returns.
     static Signals last(Runnable then) {
         var signals = new Signals(then);
-        leaveToJvm();
+        restoreJvmHandlers();
         try {
             Runtime.getRuntime().addShutdownHook(signals.hook);
         } catch (IllegalStateException e) {

@@ -43,12 +43,12 @@ public record Restore(
 
     /// Converts the backend, which must already be in place as `db`, for the new cluster and writes the WAL.
     public void run() throws IOException {
-        adopt();
-        writeLog();
+        resetBackend();
+        writeWal();
     }
 
     /// Replaces the old cluster's membership and consistent index, which do not apply to the new cluster.
-    private void adopt() throws IOException {
+    private void resetBackend() throws IOException {
         // Opening an empty or zeroed file for writing would turn it into an empty database.
         Bolt.view(disk, snapDirectory.resolve("db")).close();
         try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
@@ -131,9 +131,9 @@ public record Restore(
         }
     }
 
-    private void writeLog() throws IOException {
-        var tree = new V2Store();
-        var members = new Members(tree);
+    private void writeWal() throws IOException {
+        var v2Store = new V2Store();
+        var members = new Members(v2Store);
         var entries = new ArrayList<Entry>();
         for (var change : founding.confChanges()) {
             try {
@@ -150,7 +150,7 @@ public record Restore(
             wal.append(new HardState(TERM, ids.getFirst(), commit), entries);
             wal.sync();
             var meta = new SnapshotMeta(commit, TERM, ConfState.of(List.copyOf(ids)));
-            new Snapshots(disk, snapDirectory, (level, text) -> {}).save(new Snapshot(meta, tree.save()));
+            new Snapshots(disk, snapDirectory, (level, text) -> {}).save(new Snapshot(meta, v2Store.save()));
             wal.saveSnapshot(new Wal.SnapshotMark(commit, TERM), meta.conf());
             wal.sync();
         }

@@ -28,10 +28,10 @@ public record SnapshotStatus(long hash, long revision, long totalKeys, long tota
     /// @throws IOException if the file cannot be read or is corrupt
     public static SnapshotStatus of(Disk disk, Path file) throws IOException {
         try (var tx = Bolt.view(disk, file)) {
-            var wrong = tx.check();
-            if (!wrong.isEmpty()) {
-                throw new IOException("snapshot file integrity check failed. " + wrong.size() + " errors found.\n"
-                        + String.join("\n", wrong));
+            var errors = tx.check();
+            if (!errors.isEmpty()) {
+                throw new IOException("snapshot file integrity check failed. " + errors.size() + " errors found.\n"
+                        + String.join("\n", errors));
             }
             return read(tx);
         }

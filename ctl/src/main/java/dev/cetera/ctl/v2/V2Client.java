@@ -98,8 +98,8 @@ final class V2Client implements AutoCloseable {
                     return response;
                 }
                 errors.add(serverError(endpoint, response.status()));
-            } catch (DeadlineException late) {
-                throw late;
+            } catch (DeadlineException timedOut) {
+                throw timedOut;
             } catch (IOException failed) {
                 errors.add(failed);
             }
@@ -133,15 +133,15 @@ final class V2Client implements AutoCloseable {
         if (!authorization.isEmpty()) {
             builder.header("Authorization", authorization);
         }
-        long leftNanos = request.kind() == Kind.WATCH
+        long remainingNanos = request.kind() == Kind.WATCH
                 ? Long.MAX_VALUE
                 : options.totalTimeout().toNanos() - (System.nanoTime() - startNanos);
-        if (leftNanos <= 0) {
+        if (remainingNanos <= 0) {
             throw new DeadlineException();
         }
         var pending = http.sendAsync(builder.build(), HttpResponse.BodyHandlers.ofString());
         try {
-            var response = pending.get(leftNanos, TimeUnit.NANOSECONDS);
+            var response = pending.get(remainingNanos, TimeUnit.NANOSECONDS);
             var index = response.headers().firstValue("X-Etcd-Index").orElse("0");
             return new V2Response(response.statusCode(), index, response.body());
         } catch (TimeoutException _) {

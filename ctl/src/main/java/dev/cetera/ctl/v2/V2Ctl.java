@@ -70,8 +70,8 @@ public final class V2Ctl {
 
     private void help(Command<V2Session> group, List<String> words) throws ExitException {
         var topic = group;
-        boolean asked = !words.isEmpty() && List.of("help", "h").contains(words.getFirst());
-        for (var word : words.subList(asked ? 1 : 0, words.size())) {
+        boolean helpRequested = !words.isEmpty() && List.of("help", "h").contains(words.getFirst());
+        for (var word : words.subList(helpRequested ? 1 : 0, words.size())) {
             topic = V2CommandLine.child(topic, word);
             if (topic == null) {
                 throw new ExitException(ExitException.UNKNOWN_COMMAND, "No help topic for '" + word + "'");

@@ -69,10 +69,10 @@ final class V2Session implements AutoCloseable {
         return line.arguments();
     }
 
-    /// Returns the arguments, or fails with `complaint` if there are not exactly `count`.
-    List<String> arguments(int count, String complaint) throws IOException {
+    /// Returns the arguments, or fails with `errorMessage` if there are not exactly `count`.
+    List<String> arguments(int count, String errorMessage) throws IOException {
         if (arguments().size() != count) {
-            throw new IOException(complaint);
+            throw new IOException(errorMessage);
         }
         return arguments();
     }
@@ -131,14 +131,14 @@ final class V2Session implements AutoCloseable {
             sync(created);
             debug("got endpoints(" + String.join(",", created.endpoints()) + ") after sync");
         }
-        return described(created);
+        return logEndpoints(created);
     }
 
     V2Client clientWithoutSync() throws IOException {
-        return described(create());
+        return logEndpoints(create());
     }
 
-    private V2Client described(V2Client created) {
+    private V2Client logEndpoints(V2Client created) {
         debug("Cluster-Endpoints: " + String.join(", ", created.endpoints()));
         return created;
     }

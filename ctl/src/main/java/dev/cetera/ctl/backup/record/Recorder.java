@@ -93,7 +93,7 @@ public final class Recorder {
         long pauseMillis = FIRST_PAUSE_MILLIS;
         for (int next = 0; ; next = (next + 1) % endpoints.size()) {
             var endpoint = endpoints.get(next);
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             try {
                 follow(endpoint, writer);
             } catch (RpcException | UnavailableException | Follower.GapException e) {
@@ -104,8 +104,8 @@ public final class Recorder {
                 fragments = problem.contains("code = ResourceExhausted");
                 settings.warnings().accept(fragments ? problem + "; asking for fragments" : problem);
             }
-            boolean quick = System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
-            pauseMillis = quick ? Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS) : FIRST_PAUSE_MILLIS;
+            boolean failedFast = System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
+            pauseMillis = failedFast ? Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS) : FIRST_PAUSE_MILLIS;
             if (stopped.await(pauseMillis, TimeUnit.MILLISECONDS)) {
                 return;
             }

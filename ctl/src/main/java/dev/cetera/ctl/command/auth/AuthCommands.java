@@ -37,12 +37,12 @@ public final class AuthCommands {
                 throw e;
             }
             var role = AuthRoleAddRequest.newBuilder().setName(ROOT).build();
-            var granted = AuthUserGrantRoleRequest.newBuilder()
+            var grant = AuthUserGrantRoleRequest.newBuilder()
                     .setUser(ROOT)
                     .setRole(ROOT)
                     .build();
             var _ = session.order(AuthGrpc.getRoleAddMethod(), role);
-            var _ = session.order(AuthGrpc.getUserGrantRoleMethod(), granted);
+            var _ = session.order(AuthGrpc.getUserGrantRoleMethod(), grant);
             var _ = session.order(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
         }
         session.say("Authentication Enabled");

@@ -50,16 +50,16 @@ public final class RoleCommands {
         session.needs(session.words().size() == 1, "role add command requires role name as its argument.");
         var name = session.word(0);
         var request = AuthRoleAddRequest.newBuilder().setName(name).build();
-        var answer = session.order(AuthGrpc.getRoleAddMethod(), request);
-        session.print(Printable.headed(answer, answer.getHeader(), "Role " + name + " created"));
+        var response = session.order(AuthGrpc.getRoleAddMethod(), request);
+        session.print(Printable.headed(response, response.getHeader(), "Role " + name + " created"));
     }
 
     private static void delete(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "role delete command requires role name as its argument.");
         var name = session.word(0);
         var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
-        var answer = session.order(AuthGrpc.getRoleDeleteMethod(), request);
-        session.print(Printable.headed(answer, answer.getHeader(), "Role " + name + " deleted"));
+        var response = session.order(AuthGrpc.getRoleDeleteMethod(), request);
+        session.print(Printable.headed(response, response.getHeader(), "Role " + name + " deleted"));
     }
 
     private static void get(Session session) throws CommandException, IOException {
@@ -89,8 +89,8 @@ public final class RoleCommands {
                         .setKey(span.key())
                         .setRangeEnd(span.end()))
                 .build();
-        var answer = session.order(AuthGrpc.getRoleGrantPermissionMethod(), request);
-        session.print(Printable.headed(answer, answer.getHeader(), "Role " + session.word(0) + " updated"));
+        var response = session.order(AuthGrpc.getRoleGrantPermissionMethod(), request);
+        session.print(Printable.headed(response, response.getHeader(), "Role " + session.word(0) + " updated"));
     }
 
     private static Permission.Type type(String name) throws CommandException {
@@ -113,7 +113,7 @@ public final class RoleCommands {
                 .setKey(span.key())
                 .setRangeEnd(span.end())
                 .build();
-        var answer = session.order(AuthGrpc.getRoleRevokePermissionMethod(), request);
+        var response = session.order(AuthGrpc.getRoleRevokePermissionMethod(), request);
         var key = session.word(1);
         var what = span.end().isEmpty()
                 ? "key " + key
@@ -121,7 +121,7 @@ public final class RoleCommands {
                         ? "range [" + key + ", <open ended>"
                         : "range [" + key + ", " + span.end().toStringUtf8() + ")";
         var text = "Permission of " + what + " is revoked from role " + session.word(0);
-        session.print(Printable.headed(answer, answer.getHeader(), text));
+        session.print(Printable.headed(response, response.getHeader(), text));
     }
 
     /// The key range of a permission.
@@ -131,7 +131,7 @@ public final class RoleCommands {
             boolean fromKey = session.flags().is("from-key");
             var key = Session.bytes(words.getFirst());
             if (key.isEmpty()) {
-                notBoth(prefix && fromKey);
+                rejectConflictingFlags(prefix && fromKey);
                 return new Span(RangeEnds.NO_END, prefix || fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
             }
             if (words.size() > 1) {
@@ -141,11 +141,11 @@ public final class RoleCommands {
                 }
                 return new Span(key, Session.bytes(words.get(1)));
             }
-            notBoth(prefix && fromKey);
+            rejectConflictingFlags(prefix && fromKey);
             return new Span(key, prefix ? RangeEnds.prefixEnd(key) : fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
         }
 
-        private static void notBoth(boolean both) throws CommandException {
+        private static void rejectConflictingFlags(boolean both) throws CommandException {
             if (both) {
                 throw CommandException.badArguments("--from-key and --prefix flags are mutually exclusive");
             }

@@ -81,8 +81,8 @@ public final class UserCommands {
             session.needs(colon != 0, "empty user name is not allowed.");
             request.setName(name.substring(0, colon)).setPassword(name.substring(colon + 1));
         }
-        var answer = session.order(AuthGrpc.getUserAddMethod(), request.build());
-        session.print(Printable.headed(answer, answer.getHeader(), "User " + request.getName() + " created"));
+        var response = session.order(AuthGrpc.getUserAddMethod(), request.build());
+        session.print(Printable.headed(response, response.getHeader(), "User " + request.getName() + " created"));
     }
 
     private static String password(Session session, String user) throws CommandException, IOException {
@@ -95,24 +95,24 @@ public final class UserCommands {
         session.needs(session.words().size() == 1, "user delete command requires user name as its argument.");
         var name = session.word(0);
         var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
-        var answer = session.order(AuthGrpc.getUserDeleteMethod(), request);
-        session.print(Printable.headed(answer, answer.getHeader(), "User " + name + " deleted"));
+        var response = session.order(AuthGrpc.getUserDeleteMethod(), request);
+        session.print(Printable.headed(response, response.getHeader(), "User " + name + " deleted"));
     }
 
     private static void get(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "user get command requires user name as its argument.");
         var name = session.word(0);
         var request = AuthUserGetRequest.newBuilder().setName(name).build();
-        var answer = session.ask(AuthGrpc.getUserGetMethod(), request);
+        var response = session.ask(AuthGrpc.getUserGetMethod(), request);
         if (!session.flags().is("detail")) {
-            session.print(AuthPrinter.user(name, answer));
+            session.print(AuthPrinter.user(name, response));
             return;
         }
         session.say("User: " + name);
-        for (var role : answer.getRolesList()) {
+        for (var role : response.getRolesList()) {
             session.say("");
-            var asked = AuthRoleGetRequest.newBuilder().setRole(role).build();
-            session.print(AuthPrinter.role(role, session.ask(AuthGrpc.getRoleGetMethod(), asked)));
+            var roleRequest = AuthRoleGetRequest.newBuilder().setRole(role).build();
+            session.print(AuthPrinter.role(role, session.ask(AuthGrpc.getRoleGetMethod(), roleRequest)));
         }
     }
 
@@ -129,8 +129,8 @@ public final class UserCommands {
                 .setName(name)
                 .setPassword(password(session, name))
                 .build();
-        var answer = session.order(AuthGrpc.getUserChangePasswordMethod(), request);
-        session.print(Printable.headed(answer, answer.getHeader(), "Password updated"));
+        var response = session.order(AuthGrpc.getUserChangePasswordMethod(), request);
+        session.print(Printable.headed(response, response.getHeader(), "Password updated"));
     }
 
     private static void grant(Session session) throws CommandException, IOException {
@@ -140,9 +140,9 @@ public final class UserCommands {
                 .setUser(session.word(0))
                 .setRole(session.word(1))
                 .build();
-        var answer = session.order(AuthGrpc.getUserGrantRoleMethod(), request);
+        var response = session.order(AuthGrpc.getUserGrantRoleMethod(), request);
         var text = "Role " + session.word(1) + " is granted to user " + session.word(0);
-        session.print(Printable.headed(answer, answer.getHeader(), text));
+        session.print(Printable.headed(response, response.getHeader(), text));
     }
 
     private static void revoke(Session session) throws CommandException, IOException {
@@ -152,8 +152,8 @@ public final class UserCommands {
                 .setName(session.word(0))
                 .setRole(session.word(1))
                 .build();
-        var answer = session.order(AuthGrpc.getUserRevokeRoleMethod(), request);
+        var response = session.order(AuthGrpc.getUserRevokeRoleMethod(), request);
         var text = "Role " + session.word(1) + " is revoked from user " + session.word(0);
-        session.print(Printable.headed(answer, answer.getHeader(), text));
+        session.print(Printable.headed(response, response.getHeader(), text));
     }
 }

@@ -70,7 +70,7 @@ final class ChangeReleaseCommand {
         var plan = plan(client);
         if (!session.flags().is("dry-run")) {
             if (!plan.getComplete()) {
-                carryOut(client);
+                execute(client);
             }
             print("The cluster presents release " + target.shortText() + ".");
         }
@@ -86,12 +86,12 @@ final class ChangeReleaseCommand {
         if (plan.getObstaclesCount() > 0) {
             throw refused(plan.getObstaclesList());
         }
-        var silent = plan.getMembersList().stream()
+        var unresponsive = plan.getMembersList().stream()
                 .filter(member -> member.getRelease().isEmpty())
                 .map(ChangeReleaseCommand::pending)
                 .toList();
-        if (!silent.isEmpty()) {
-            throw refused(silent);
+        if (!unresponsive.isEmpty()) {
+            throw refused(unresponsive);
         }
         printPlan(plan);
         return plan;
@@ -133,7 +133,7 @@ final class ChangeReleaseCommand {
                         || session.target().endpoints().stream().anyMatch(url -> url.startsWith("https:")));
     }
 
-    private void carryOut(ReleaseClient client) throws CommandException, InterruptedException {
+    private void execute(ReleaseClient client) throws CommandException, InterruptedException {
         var timeout = session.flags().duration("timeout");
         long started = System.nanoTime();
         while (!advance(client)) {

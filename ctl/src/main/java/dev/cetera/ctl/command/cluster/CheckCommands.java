@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// The `check` commands, which measure a cluster's write performance and its memory use for a given amount of data.
 public final class CheckCommands {
     private static final int SECONDS = 60;
-    private static final Duration TIDY_LIMIT = Duration.ofSeconds(30);
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(30);
     /// The number of connections shared by a check's clients. Requests on one connection are multiplexed.
     private static final int CONNECTIONS = 8;
 
@@ -72,12 +72,12 @@ public final class CheckCommands {
 
     private CheckCommands() {}
 
-    private static Flag load(String whose) {
-        return Flag.text("load", "s", "the " + whose + " load: s (small), m (medium), l (large) or xl (extra large)");
+    private static Flag load(String owner) {
+        return Flag.text("load", "s", "the " + owner + " load: s (small), m (medium), l (large) or xl (extra large)");
     }
 
-    private static Flag prefix(String initial, String whose) {
-        return Flag.text("prefix", initial, "prefix of the " + whose + " keys");
+    private static Flag prefix(String defaultValue, String owner) {
+        return Flag.text("prefix", defaultValue, "prefix of the " + owner + " keys");
     }
 
     private static LoadProfile load(Session session) throws CommandException {
@@ -91,11 +91,11 @@ public final class CheckCommands {
         var prefix = emptyPrefix(session, "first.");
         var latencySamples = new LatencySamples();
         var loadGenerator = writers(session, load, prefix, 256, 1024, latencySamples);
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         var rateLimiter = new RateLimiter(
                 load.writesPerSecond(),
                 load.clients(),
-                begun,
+                startNanos,
                 Duration.ofSeconds(SECONDS).toNanos());
         try (var bar = session.progress(ProgressBar.Visibility.AT_ONCE, SECONDS, String::valueOf)) {
             var clock = Thread.ofVirtual().name("clock").start(() -> {
@@ -111,25 +111,27 @@ public final class CheckCommands {
             loadGenerator.atPace(rateLimiter);
             clock.join();
         }
-        var summary = latencySamples.summary(System.nanoTime() - begun);
-        tidy(session, prefix);
-        judge(session, load, summary);
+        var summary = latencySamples.summary(System.nanoTime() - startNanos);
+        cleanUp(session, prefix);
+        printVerdict(session, load, summary);
     }
 
-    private static void judge(Session session, LoadProfile load, LatencySamples.Summary summary)
+    private static void printVerdict(Session session, LoadProfile load, LatencySamples.Summary summary)
             throws CommandException {
-        boolean good = summary.errors().isEmpty();
-        tellErrors(session, summary);
+        boolean noErrors = summary.errors().isEmpty();
+        printErrors(session, summary);
         int rate = (int) summary.perSecond() + 1;
-        boolean fast = summary.perSecond() / load.writesPerSecond() > 0.9;
+        boolean throughputOk = summary.perSecond() / load.writesPerSecond() > 0.9;
         session.say(
-                fast ? "PASS: Throughput is " + rate + " writes/s" : "FAIL: Throughput too low: " + rate + " writes/s");
-        boolean prompt = summary.slowest() <= 0.5;
-        session.say((prompt ? "PASS: Slowest request took " : "Slowest request took too long: ")
+                throughputOk
+                        ? "PASS: Throughput is " + rate + " writes/s"
+                        : "FAIL: Throughput too low: " + rate + " writes/s");
+        boolean latencyOk = summary.slowest() <= 0.5;
+        session.say((latencyOk ? "PASS: Slowest request took " : "Slowest request took too long: ")
                 + seconds(summary.slowest()));
-        boolean even = summary.deviation() <= 0.1;
-        session.say((even ? "PASS: Stddev is " : "Stddev too high: ") + seconds(summary.deviation()));
-        if (!(good && fast && prompt && even)) {
+        boolean deviationOk = summary.deviation() <= 0.1;
+        session.say((deviationOk ? "PASS: Stddev is " : "Stddev too high: ") + seconds(summary.deviation()));
+        if (!(noErrors && throughputOk && latencyOk && deviationOk)) {
             session.say("FAIL");
             throw CommandException.told(ExitCode.ERROR);
         }
@@ -140,7 +142,7 @@ public final class CheckCommands {
         return String.format(Locale.ROOT, "%fs", value);
     }
 
-    private static void tellErrors(Session session, LatencySamples.Summary summary) {
+    private static void printErrors(Session session, LatencySamples.Summary summary) {
         if (!summary.errors().isEmpty()) {
             session.say("FAIL: too many errors");
             summary.errors().forEach((error, count) -> session.say("FAIL: ERROR(" + error + ") -> " + count));
@@ -161,10 +163,10 @@ public final class CheckCommands {
             loadGenerator.all(load.pairs(), () -> bar.add(1));
         }
         double after = memory(session, memory, "after");
-        tidy(session, prefix);
+        cleanUp(session, prefix);
         var summary = latencySamples.summary(1);
         if (!summary.errors().isEmpty()) {
-            tellErrors(session, summary);
+            printErrors(session, summary);
             throw CommandException.told(ExitCode.ERROR);
         }
         var megabytes = String.format(Locale.ROOT, "%.2f", (after - before) / (1024 * 1024));
@@ -187,13 +189,13 @@ public final class CheckCommands {
         var prefix = session.flags().text("prefix");
         var bytes = Session.bytes(session.flags().raw("prefix"));
         var request = RangeRequest.newBuilder()
-                .setKey(first(bytes))
+                .setKey(startKey(bytes))
                 .setRangeEnd(RangeEnds.prefixEnd(bytes))
                 .setLimit(1)
                 .build();
-        var answer = session.call(
+        var response = session.call(
                 KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, Duration.ofSeconds(SECONDS), ExitCode.ERROR);
-        if (answer.getKvsCount() > 0) {
+        if (response.getKvsCount() > 0) {
             throw new CommandException(
                     ExitCode.INVALID_INPUT,
                     "prefix " + GoStrconv.quote(prefix) + " has keys. Delete with etcdctl del --prefix " + prefix + " "
@@ -202,7 +204,7 @@ public final class CheckCommands {
         return bytes;
     }
 
-    private static ByteString first(ByteString prefix) {
+    private static ByteString startKey(ByteString prefix) {
         return prefix.isEmpty() ? RangeEnds.NO_END : prefix;
     }
 
@@ -219,23 +221,23 @@ public final class CheckCommands {
             connections.add(session.connect(session.target()));
         }
         var value = ByteString.copyFrom(new byte[valueBytes]);
-        var turn = new AtomicInteger();
+        var nextConnection = new AtomicInteger();
         return new LoadGenerator(load.clients(), prefix, keyBytes, latencySamples, key -> {
             var put = PutRequest.newBuilder().setKey(key).setValue(value).build();
             var _ = connections
-                    .get(Math.floorMod(turn.getAndIncrement(), connections.size()))
+                    .get(Math.floorMod(nextConnection.getAndIncrement(), connections.size()))
                     .call(KVGrpc.getPutMethod(), put, RetryPolicy.IF_NOT_SENT, null);
         });
     }
 
     /// Deletes the written keys, then compacts and defragments if requested.
-    private static void tidy(Session session, ByteString prefix) throws CommandException, IOException {
+    private static void cleanUp(Session session, ByteString prefix) throws CommandException, IOException {
         var delete = DeleteRangeRequest.newBuilder()
-                .setKey(first(prefix))
+                .setKey(startKey(prefix))
                 .setRangeEnd(RangeEnds.prefixEnd(prefix))
                 .build();
         var deleted = session.call(
-                KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, TIDY_LIMIT, ExitCode.ERROR);
+                KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
         if (session.flags().is("auto-compact")) {
             compact(session, deleted.getHeader().getRevision());
         }
@@ -252,7 +254,8 @@ public final class CheckCommands {
                 .setRevision(revision)
                 .setPhysical(true)
                 .build();
-        var _ = session.call(KVGrpc.getCompactMethod(), request, RetryPolicy.IF_NOT_SENT, TIDY_LIMIT, ExitCode.ERROR);
+        var _ = session.call(
+                KVGrpc.getCompactMethod(), request, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
         session.say("Compacted with revision " + revision);
     }
 
@@ -264,7 +267,7 @@ public final class CheckCommands {
                             endpoint,
                             MaintenanceGrpc.getDefragmentMethod(),
                             DefragmentRequest.getDefaultInstance(),
-                            TIDY_LIMIT);
+                            CLEANUP_TIMEOUT);
         } catch (RpcException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }

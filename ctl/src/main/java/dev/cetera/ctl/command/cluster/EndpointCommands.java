@@ -55,45 +55,46 @@ public final class EndpointCommands {
 
     private static void health(Session session) throws CommandException, IOException, InterruptedException {
         var target = session.target();
-        var limit = session.timeout();
+        var timeout = session.timeout();
         boolean alarms = session.has(Feature.CTL_HEALTH_ALARMS);
         // Results are in completion order.
-        var found = new ConcurrentLinkedQueue<Health>();
+        var results = new ConcurrentLinkedQueue<Health>();
         var threads = new ArrayList<Thread>();
         for (var endpoint : session.selectedEndpoints()) {
             threads.add(Thread.ofVirtual()
                     .name("health")
-                    .start(() -> found.add(health(endpoint, target.at(List.of(endpoint)), limit, alarms))));
+                    .start(() -> results.add(health(endpoint, target.at(List.of(endpoint)), timeout, alarms))));
         }
         for (var thread : threads) {
             thread.join();
         }
-        var all = List.copyOf(found);
-        var complaints = new Output(session.terminal().err(), Output.Bytes.RAW, Output.Pairs.KEYS_AND_VALUES);
-        session.print(EndpointPrinter.health(all, complaints));
+        var all = List.copyOf(results);
+        var stderr = new Output(session.terminal().err(), Output.Bytes.RAW, Output.Pairs.KEYS_AND_VALUES);
+        session.print(EndpointPrinter.health(all, stderr));
         if (!all.stream().allMatch(Health::isGood)) {
             throw new CommandException(ExitCode.ERROR, "unhealthy cluster");
         }
     }
 
     /// An endpoint is healthy if it can read a key and, with `alarms`, has no active alarm.
-    private static Health health(String endpoint, Target target, Duration limit, boolean alarms) {
-        long begun = System.nanoTime();
+    private static Health health(String endpoint, Target target, Duration timeout, boolean alarms) {
+        long startNanos = System.nanoTime();
         try (var rpc = Rpc.to(target)) {
-            begun = System.nanoTime();
-            read(rpc, limit);
-            var took = Duration.ofNanos(System.nanoTime() - begun);
-            return new Health(endpoint, took, alarms ? alarms(rpc, limit.minus(took)) : "");
+            startNanos = System.nanoTime();
+            read(rpc, timeout);
+            var took = Duration.ofNanos(System.nanoTime() - startNanos);
+            return new Health(endpoint, took, alarms ? alarms(rpc, timeout.minus(took)) : "");
         } catch (RpcException | IllegalArgumentException e) {
-            return new Health(endpoint, Duration.ofNanos(System.nanoTime() - begun), String.valueOf(e.getMessage()));
+            return new Health(
+                    endpoint, Duration.ofNanos(System.nanoTime() - startNanos), String.valueOf(e.getMessage()));
         }
     }
 
     /// Reads an arbitrary key. Permission denied counts as success.
-    private static void read(Rpc rpc, Duration limit) {
+    private static void read(Rpc rpc, Duration timeout) {
         var request = RangeRequest.newBuilder().setKey(Session.bytes("health")).build();
         try {
-            var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, limit);
+            var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, timeout);
         } catch (RpcException e) {
             if (!Refusal.PERMISSION_DENIED.text().equals(e.getMessage())) {
                 throw e;
@@ -102,13 +103,13 @@ public final class EndpointCommands {
     }
 
     /// Returns the error text for the active alarms; empty if there are none.
-    private static String alarms(Rpc rpc, Duration limit) {
+    private static String alarms(Rpc rpc, Duration timeout) {
         try {
             var active = rpc.call(
                             MaintenanceGrpc.getAlarmMethod(),
                             AlarmRequest.getDefaultInstance(),
                             RetryPolicy.ALWAYS,
-                            limit)
+                            timeout)
                     .getAlarmsList();
             return active.isEmpty()
                     ? ""
@@ -125,22 +126,22 @@ public final class EndpointCommands {
 
     private static void status(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
-        var found = new ArrayList<EndpointPrinter.Status>();
+        var results = new ArrayList<EndpointPrinter.Status>();
         var failed = false;
         for (var endpoint : session.selectedEndpoints()) {
             try {
-                var answer = rpc.callAt(
+                var response = rpc.callAt(
                         endpoint,
                         MaintenanceGrpc.getStatusMethod(),
                         StatusRequest.getDefaultInstance(),
                         session.timeout());
-                found.add(new EndpointPrinter.Status(endpoint, answer));
+                results.add(new EndpointPrinter.Status(endpoint, response));
             } catch (RpcException e) {
                 failed = true;
                 session.complain("Failed to get the status of endpoint " + endpoint + " (" + e.getMessage() + ")");
             }
         }
-        session.print(EndpointPrinter.status(found, session.out()));
+        session.print(EndpointPrinter.status(results, session.out()));
         if (failed) {
             throw CommandException.told(ExitCode.ERROR);
         }
@@ -151,18 +152,18 @@ public final class EndpointCommands {
         var request = HashKVRequest.newBuilder()
                 .setRevision(session.flags().number("rev"))
                 .build();
-        var found = new ArrayList<EndpointPrinter.Hash>();
+        var results = new ArrayList<EndpointPrinter.Hash>();
         var failure = "";
         for (var endpoint : session.selectedEndpoints()) {
             try {
-                var answer = rpc.callAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request, session.timeout());
-                found.add(new EndpointPrinter.Hash(endpoint, answer));
+                var response = rpc.callAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request, session.timeout());
+                results.add(new EndpointPrinter.Hash(endpoint, response));
             } catch (RpcException e) {
                 failure = String.valueOf(e.getMessage());
                 session.complain("Failed to get the hash of endpoint " + endpoint + " (" + failure + ")");
             }
         }
-        session.print(EndpointPrinter.hashes(found, session.out()));
+        session.print(EndpointPrinter.hashes(results, session.out()));
         if (!failure.isEmpty()) {
             throw new CommandException(ExitCode.ERROR, failure);
         }

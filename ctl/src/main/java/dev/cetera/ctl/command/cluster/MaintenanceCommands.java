@@ -30,10 +30,10 @@ public final class MaintenanceCommands {
 
     private static void alarms(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "alarm list command accepts no arguments");
-        session.print(ClusterPrinter.alarms(raised(session)));
+        session.print(ClusterPrinter.alarms(activeAlarms(session)));
     }
 
-    private static AlarmResponse raised(Session session) throws CommandException, IOException {
+    private static AlarmResponse activeAlarms(Session session) throws CommandException, IOException {
         return session.ask(
                 MaintenanceGrpc.getAlarmMethod(),
                 AlarmRequest.newBuilder()
@@ -44,7 +44,7 @@ public final class MaintenanceCommands {
     private static void disarm(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "alarm disarm command accepts no arguments");
         var all = AlarmResponse.newBuilder();
-        for (var alarm : raised(session).getAlarmsList()) {
+        for (var alarm : activeAlarms(session).getAlarmsList()) {
             var request = AlarmRequest.newBuilder()
                     .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                     .setMemberID(alarm.getMemberID())
@@ -69,9 +69,9 @@ public final class MaintenanceCommands {
                         session.timeout());
                 if (status.getLeader() == status.getHeader().getMemberId()) {
                     var request = MoveLeaderRequest.newBuilder().setTargetID(to).build();
-                    var answer =
+                    var response =
                             rpc.callAt(endpoint, MaintenanceGrpc.getMoveLeaderMethod(), request, session.timeout());
-                    session.print(ClusterPrinter.movedLeader(status.getLeader(), to, answer));
+                    session.print(ClusterPrinter.movedLeader(status.getLeader(), to, response));
                     return;
                 }
             }

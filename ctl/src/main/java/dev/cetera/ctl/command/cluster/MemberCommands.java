@@ -80,20 +80,20 @@ public final class MemberCommands {
                 .addAllPeerURLs(urls)
                 .setIsLearner(session.flags().is("learner"))
                 .build();
-        var answer = session.order(ClusterGrpc.getMemberAddMethod(), request);
-        session.print(ClusterPrinter.added(answer, session.out()));
+        var response = session.order(ClusterGrpc.getMemberAddMethod(), request);
+        session.print(ClusterPrinter.added(response, session.out()));
         if (session.format() == Format.SIMPLE) {
-            settings(session, answer);
+            printStartupEnvironment(session, response);
         }
     }
 
     /// Prints the environment variables with which to start the new member.
-    private static void settings(Session session, MemberAddResponse answer) {
+    private static void printStartupEnvironment(Session session, MemberAddResponse response) {
         var name = session.word(0);
         var cluster = new ArrayList<String>();
-        for (var member : answer.getMembersList()) {
-            var its = member.getID() == answer.getMember().getID() ? name : member.getName();
-            member.getPeerURLsList().forEach(url -> cluster.add(its + "=" + url));
+        for (var member : response.getMembersList()) {
+            var memberName = member.getID() == response.getMember().getID() ? name : member.getName();
+            member.getPeerURLsList().forEach(url -> cluster.add(memberName + "=" + url));
         }
         session.say("");
         session.say("ETCD_NAME=" + GoStrconv.quote(name));
@@ -133,14 +133,14 @@ public final class MemberCommands {
         boolean linearizable = consistency.isEmpty()
                 ? session.has(Feature.CTL_LINEARIZABLE_MEMBER_LIST)
                 : !Session.isSerializable(consistency);
-        var answer = session.ask(
+        var response = session.ask(
                 ClusterGrpc.getMemberListMethod(),
                 MemberListRequest.newBuilder().setLinearizable(linearizable).build());
-        session.print(ClusterPrinter.members(answer, session.out()));
+        session.print(ClusterPrinter.members(response, session.out()));
         var learners =
-                answer.getMembersList().stream().filter(Member::getIsLearner).toList();
-        boolean isForPeople = session.format() == Format.SIMPLE || session.format() == Format.TABLE;
-        if (!learners.isEmpty() && isForPeople && !session.has(Feature.CTL_LEARNER_COLUMNS)) {
+                response.getMembersList().stream().filter(Member::getIsLearner).toList();
+        boolean humanReadable = session.format() == Format.SIMPLE || session.format() == Format.TABLE;
+        if (!learners.isEmpty() && humanReadable && !session.has(Feature.CTL_LEARNER_COLUMNS)) {
             // Printed to standard error, because scripts parse the columns on standard output.
             session.complain("Learners, which do not vote: " + MemberArgument.describe(learners));
         }

@@ -34,8 +34,8 @@ final class MemberMemory {
         }
         try (var http = builder.build()) {
             var request = HttpRequest.newBuilder(URI.create(address)).build();
-            var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-            return answer.body()
+            var response = http.send(request, HttpResponse.BodyHandlers.ofString());
+            return response.body()
                     .lines()
                     .filter(line -> line.startsWith(METRIC))
                     .mapToDouble(line -> Double.parseDouble(line.substring(METRIC.length())))

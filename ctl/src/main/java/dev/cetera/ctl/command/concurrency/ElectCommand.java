@@ -60,13 +60,13 @@ public final class ElectCommand {
         try (var _ = Signals.leaveTime();
                 var lease = InterruptibleWait.interruptibly(
                         () -> dev.cetera.client.concurrency.Session.open(session.client()))) {
-            var office = InterruptibleWait.interruptibly(() -> election.campaign(lease, proposal));
+            var leadership = InterruptibleWait.interruptibly(() -> election.campaign(lease, proposal));
             var request = RangeRequest.newBuilder()
-                    .setKey(ByteString.copyFrom(office.key().buffer()))
+                    .setKey(ByteString.copyFrom(leadership.key().buffer()))
                     .build();
             session.print(KeyPrinter.range(session.ask(KVGrpc.getRangeMethod(), request)));
             switch (InterruptibleWait.untilSignalOr(lease.lost())) {
-                case SIGNAL -> office.resign();
+                case SIGNAL -> leadership.resign();
                 case LOST -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
             }
         }
@@ -75,7 +75,7 @@ public final class ElectCommand {
     private static void observe(Session session, Election election) throws CommandException, IOException {
         // Leaders are printed on other threads, so a failure must be passed to the command's thread.
         var failed = new CompletableFuture<CommandException>();
-        try (var view = election.observe(session.client(), leader -> show(session, leader, failed))) {
+        try (var view = election.observe(session.client(), leader -> printLeader(session, leader, failed))) {
             if (InterruptibleWait.untilSignalOr(CompletableFuture.anyOf(view.ended(), failed))
                     == InterruptibleWait.End.LOST) {
                 throw failed.getNow(new CommandException(ExitCode.ERROR, "elect: observer lost"));
@@ -83,13 +83,13 @@ public final class ElectCommand {
         }
     }
 
-    private static void show(Session session, KeyValue leader, CompletableFuture<CommandException> failed) {
-        var answer = RangeResponse.newBuilder()
+    private static void printLeader(Session session, KeyValue leader, CompletableFuture<CommandException> failed) {
+        var response = RangeResponse.newBuilder()
                 .setHeader(ResponseHeader.newBuilder().setRevision(leader.modRevision()))
                 .addKvs(ProtoMessages.pair(leader))
                 .build();
         try {
-            session.print(KeyPrinter.range(answer));
+            session.print(KeyPrinter.range(response));
         } catch (CommandException e) {
             failed.complete(e);
         }

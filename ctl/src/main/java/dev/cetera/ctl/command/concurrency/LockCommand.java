@@ -70,11 +70,11 @@ public final class LockCommand {
         var request = RangeRequest.newBuilder()
                 .setKey(com.google.protobuf.ByteString.copyFrom(held.key().buffer()))
                 .build();
-        var answer = session.ask(KVGrpc.getRangeMethod(), request);
-        if (answer.getKvsCount() == 0) {
+        var response = session.ask(KVGrpc.getRangeMethod(), request);
+        if (response.getKvsCount() == 0) {
             throw new CommandException(ExitCode.ERROR, "lock lost on init");
         }
-        session.print(KeyPrinter.range(answer));
+        session.print(KeyPrinter.range(response));
         switch (InterruptibleWait.untilSignalOr(lease.lost())) {
             case SIGNAL -> held.unlock();
             case LOST -> throw new CommandException(ExitCode.ERROR, "session expired");

@@ -13,14 +13,14 @@ final class CompareParser {
     static Compare parse(String line) throws CommandException {
         int open = line.indexOf('(');
         if (open < 0) {
-            throw bad("malformed comparison: " + line);
+            throw invalidInput("malformed comparison: " + line);
         }
         var target = line.substring(0, open);
         var parts = new Parts();
         parts.read(line.substring(open + 1));
-        if (parts.found < 3) {
-            throw bad("malformed comparison: " + line + "; got " + target + "(" + GoStrconv.quote(parts.key) + ") "
-                    + parts.operator + " " + GoStrconv.quote(parts.value));
+        if (parts.fieldsParsed < 3) {
+            throw invalidInput("malformed comparison: " + line + "; got " + target + "(" + GoStrconv.quote(parts.key)
+                    + ") " + parts.operator + " " + GoStrconv.quote(parts.value));
         }
         var compare = Compare.newBuilder().setKey(parts.key);
         switch (target) {
@@ -32,7 +32,7 @@ final class CompareParser {
             case "val", "value" ->
                 compare.setTarget(Compare.CompareTarget.VALUE).setValue(parts.value);
             case "lease" -> compare.setTarget(Compare.CompareTarget.LEASE).setLease(lease(parts.value, line));
-            default -> throw bad("malformed comparison: " + line + " (unknown target " + target + ")");
+            default -> throw invalidInput("malformed comparison: " + line + " (unknown target " + target + ")");
         }
         return compare.setResult(
                         switch (parts.operator) {
@@ -41,7 +41,7 @@ final class CompareParser {
                             case ">" -> Compare.CompareResult.GREATER;
                             case "<" -> Compare.CompareResult.LESS;
                             default ->
-                                throw bad(
+                                throw invalidInput(
                                         "malformed comparison: " + line + " (unknown operator " + parts.operator + ")");
                         })
                 .build();
@@ -51,7 +51,7 @@ final class CompareParser {
         try {
             return GoStrconv.parseInt(value.toStringUtf8(), 10);
         } catch (IllegalArgumentException e) {
-            throw bad("invalid txn compare request: " + line);
+            throw invalidInput("invalid txn compare request: " + line);
         }
     }
 
@@ -60,11 +60,11 @@ final class CompareParser {
         try {
             return GoStrconv.parseInt(value.toStringUtf8(), 16);
         } catch (IllegalArgumentException e) {
-            throw bad("invalid txn compare request: " + line);
+            throw invalidInput("invalid txn compare request: " + line);
         }
     }
 
-    private static CommandException bad(String message) {
+    private static CommandException invalidInput(String message) {
         return new CommandException(ExitCode.INVALID_INPUT, message);
     }
 
@@ -73,7 +73,7 @@ final class CompareParser {
         private ByteString key = ByteString.EMPTY;
         private String operator = "";
         private ByteString value = ByteString.EMPTY;
-        private int found;
+        private int fieldsParsed;
 
         void read(String text) {
             var first = LineSplitter.unquoted(text, 0);
@@ -81,14 +81,14 @@ final class CompareParser {
                 return;
             }
             key = first.get().value();
-            found = 1;
+            fieldsParsed = 1;
             int at = first.get().end();
             if (at >= text.length() || text.charAt(at) != ')') {
                 return;
             }
-            int blank = at + 1;
-            at = blanks(text, blank);
-            if (at == blank) {
+            int whitespaceStart = at + 1;
+            at = skipWhitespace(text, whitespaceStart);
+            if (at == whitespaceStart) {
                 return;
             }
             int end = at;
@@ -99,15 +99,15 @@ final class CompareParser {
                 return;
             }
             operator = text.substring(at, end);
-            found = 2;
-            var second = LineSplitter.unquoted(text, blanks(text, end));
+            fieldsParsed = 2;
+            var second = LineSplitter.unquoted(text, skipWhitespace(text, end));
             if (second.isPresent()) {
                 value = second.get().value();
-                found = 3;
+                fieldsParsed = 3;
             }
         }
 
-        private static int blanks(String text, int from) {
+        private static int skipWhitespace(String text, int from) {
             int at = from;
             while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
                 at++;

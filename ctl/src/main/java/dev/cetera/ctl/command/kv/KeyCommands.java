@@ -62,7 +62,7 @@ public final class KeyCommands {
         session.needs(
                 !request.getCountOnly() || session.format() == Format.FIELDS,
                 "--count-only is only for `--write-out=fields`");
-        var answer = session.flags().is("stream")
+        var response = session.flags().is("stream")
                 ? streamed(session, request)
                 : session.ask(KVGrpc.getRangeMethod(), request);
         var out = session.out();
@@ -70,7 +70,7 @@ public final class KeyCommands {
             session.needs(session.format() == Format.SIMPLE, "print-value-only is only for `--write-out=simple`.");
             out = out.showing(Output.Pairs.VALUES);
         }
-        session.print(KeyPrinter.range(answer), out);
+        session.print(KeyPrinter.range(response), out);
     }
 
     private static RangeResponse streamed(Session session, RangeRequest request) throws CommandException, IOException {

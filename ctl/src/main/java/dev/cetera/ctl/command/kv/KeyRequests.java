@@ -71,7 +71,7 @@ final class KeyRequests {
                 : new Span(key, ByteString.EMPTY);
     }
 
-    private static void notBoth(CommandLine<?> line) throws CommandException {
+    private static void rejectConflictingFlags(CommandLine<?> line) throws CommandException {
         if (line.flags().is("prefix") && line.flags().is("from-key")) {
             throw CommandException.badArguments(
                     "`--prefix` and `--from-key` cannot be set at the same time, choose one.");
@@ -83,7 +83,7 @@ final class KeyRequests {
         if (line.words().isEmpty()) {
             throw CommandException.badArguments("range command needs arguments.");
         }
-        notBoth(line);
+        rejectConflictingFlags(line);
         if (flags.is("keys-only") && flags.is("count-only")) {
             throw CommandException.badArguments(
                     "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
@@ -147,9 +147,9 @@ final class KeyRequests {
     static PutRequest put(CommandLine<?> line, InputStream in) throws CommandException, IOException {
         var flags = line.flags();
         var words = line.words();
-        var needed = "put command needs 1 argument and input from stdin or 2 arguments.";
+        var usage = "put command needs 1 argument and input from stdin or 2 arguments.";
         if (words.isEmpty()) {
-            throw CommandException.badArguments(needed);
+            throw CommandException.badArguments(usage);
         }
         var value = ByteString.EMPTY;
         if (flags.is("ignore-value")) {
@@ -161,7 +161,7 @@ final class KeyRequests {
         } else {
             value = ByteString.readFrom(in);
             if (value.isEmpty()) {
-                throw CommandException.badArguments(needed);
+                throw CommandException.badArguments(usage);
             }
         }
         long lease = Session.number(
@@ -181,7 +181,7 @@ final class KeyRequests {
             throw CommandException.badArguments(
                     "del command needs one argument as key and an optional argument as range_end.");
         }
-        notBoth(line);
+        rejectConflictingFlags(line);
         var span = span(line);
         return DeleteRangeRequest.newBuilder()
                 .setKey(span.key())

@@ -54,7 +54,7 @@ public final class LeaseCommands {
             var request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
             session.print(LeasePrinter.granted(session.order(LeaseGrpc.getLeaseGrantMethod(), request)));
         } catch (CommandException e) {
-            throw told("failed to grant lease (", e);
+            throw wrapError("failed to grant lease (", e);
         }
     }
 
@@ -65,14 +65,14 @@ public final class LeaseCommands {
             var request = LeaseRevokeRequest.newBuilder().setID(id).build();
             session.print(LeasePrinter.revoked(id, session.order(LeaseGrpc.getLeaseRevokeMethod(), request)));
         } catch (CommandException e) {
-            throw told("failed to revoke lease (", e);
+            throw wrapError("failed to revoke lease (", e);
         }
     }
 
     /// Wraps a server error in etcdctl's description of the operation, which scripts match.
-    private static CommandException told(String before, CommandException failure) {
+    private static CommandException wrapError(String prefix, CommandException failure) {
         return failure.exit() == ExitCode.ERROR
-                ? new CommandException(ExitCode.ERROR, before + failure.getMessage() + ")\n")
+                ? new CommandException(ExitCode.ERROR, prefix + failure.getMessage() + ")\n")
                 : failure;
     }
 
@@ -83,19 +83,19 @@ public final class LeaseCommands {
                 .setID(id(session.word(0)))
                 .setKeys(keys)
                 .build();
-        var answer = session.call(
+        var response = session.call(
                 LeaseGrpc.getLeaseTimeToLiveMethod(), request, RetryPolicy.ALWAYS, null, ExitCode.BAD_CONNECTION);
-        session.print(LeasePrinter.timeToLive(answer, keys ? LeasePrinter.Keys.SHOWN : LeasePrinter.Keys.HIDDEN));
+        session.print(LeasePrinter.timeToLive(response, keys ? LeasePrinter.Keys.SHOWN : LeasePrinter.Keys.HIDDEN));
     }
 
     private static void list(Session session) throws CommandException, IOException {
-        var answer = session.call(
+        var response = session.call(
                 LeaseGrpc.getLeaseLeasesMethod(),
                 LeaseLeasesRequest.getDefaultInstance(),
                 RetryPolicy.ALWAYS,
                 null,
                 ExitCode.BAD_CONNECTION);
-        session.print(LeasePrinter.list(answer));
+        session.print(LeasePrinter.list(response));
     }
 
     private static void keepAlive(Session session) throws Exception {
@@ -110,23 +110,23 @@ public final class LeaseCommands {
             }
             return;
         }
-        var news = new LinkedBlockingQueue<KeepAliveEvent>();
-        var kept = leases.keepAlive(id, new LeaseListener() {
+        var events = new LinkedBlockingQueue<KeepAliveEvent>();
+        var keepAlive = leases.keepAlive(id, new LeaseListener() {
             @Override
             public void onRenewed(Lease.KeepAliveResponse renewal) {
-                news.add(() -> {
+                events.add(() -> {
                     session.print(LeasePrinter.kept(message(renewal)));
                     return KeepAliveMode.ON;
                 });
             }
 
             @Override
-            public void onLost(EtcdException why) {
-                news.add(() -> KeepAliveMode.NO_FURTHER);
+            public void onLost(EtcdException cause) {
+                events.add(() -> KeepAliveMode.NO_FURTHER);
             }
         });
-        session.atEnd(kept::close);
-        while (news.take().run() == KeepAliveMode.ON) {
+        session.atEnd(keepAlive::close);
+        while (events.take().run() == KeepAliveMode.ON) {
             // each iteration prints one renewal
         }
         if (session.format() == Format.SIMPLE) {

@@ -22,9 +22,9 @@ final class LineSplitter {
 
     static List<String> of(String line) throws CommandException {
         var all = new ArrayList<String>();
-        var found = WORD.matcher(line);
-        while (found.find()) {
-            var word = found.group();
+        var matcher = WORD.matcher(line);
+        while (matcher.find()) {
+            var word = matcher.group();
             if (word.startsWith("'")) {
                 all.add(word.substring(1, word.length() - 1));
             } else if (word.startsWith("\"")) {
@@ -54,11 +54,11 @@ final class LineSplitter {
                 return Optional.of(new Quoted(ByteString.copyFrom(bytes.toByteArray()), i + 1));
             }
             if (c == '\\') {
-                int used = escape(text, i + 1, bytes);
-                if (used == 0) {
+                int consumed = escape(text, i + 1, bytes);
+                if (consumed == 0) {
                     return Optional.empty();
                 }
-                i += 1 + used;
+                i += 1 + consumed;
             } else {
                 int end = i + 1;
                 while (end < text.length() && text.charAt(end) != '"' && text.charAt(end) != '\\') {
@@ -83,15 +83,16 @@ final class LineSplitter {
             return 1;
         }
         return switch (text.charAt(at)) {
-            case 'x' -> code(text, at + 1, 2, 16, bytes) ? 3 : 0;
-            case 'u' -> code(text, at + 1, 4, 16, bytes) ? 5 : 0;
-            case 'U' -> code(text, at + 1, 8, 16, bytes) ? 9 : 0;
-            case '0', '1', '2', '3' -> code(text, at, 3, 8, bytes) ? 3 : 0;
+            case 'x' -> decodeNumericEscape(text, at + 1, 2, 16, bytes) ? 3 : 0;
+            case 'u' -> decodeNumericEscape(text, at + 1, 4, 16, bytes) ? 5 : 0;
+            case 'U' -> decodeNumericEscape(text, at + 1, 8, 16, bytes) ? 9 : 0;
+            case '0', '1', '2', '3' -> decodeNumericEscape(text, at, 3, 8, bytes) ? 3 : 0;
             default -> 0;
         };
     }
 
-    private static boolean code(String text, int at, int digits, int radix, ByteArrayOutputStream bytes) {
+    private static boolean decodeNumericEscape(
+            String text, int at, int digits, int radix, ByteArrayOutputStream bytes) {
         if (at + digits > text.length()) {
             return false;
         }

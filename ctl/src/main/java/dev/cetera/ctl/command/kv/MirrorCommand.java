@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// splits it.
 public final class MirrorCommand {
     private static final long ETCD_MAX_TXN_OPS = 128;
-    private static final Duration TOLD_EVERY = Duration.ofSeconds(30);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
 
     public static final Command<Session> MAKE_MIRROR = Command.of(
             "make-mirror [options] <destination>",
@@ -84,7 +84,7 @@ public final class MirrorCommand {
         var destination = session.client(destination(session));
         var source = session.client();
         var mirror = new MirrorCommand(destination, prefix, newPrefix, maxTxnOps);
-        var _ = Thread.ofVirtual().name("mirror-count").start(() -> mirror.tellOnAndOn(session));
+        var _ = Thread.ofVirtual().name("mirror-count").start(() -> mirror.reportProgress(session));
         try {
             long revision = flags.number("rev");
             var keys = KeyRange.prefix(prefix);
@@ -99,14 +99,14 @@ public final class MirrorCommand {
         var flags = session.flags();
         var certificate = file(flags, "dest-cert");
         var key = file(flags, "dest-key");
-        var authorities = file(flags, "dest-cacert");
+        var caFile = file(flags, "dest-cacert");
         boolean encrypted =
-                certificate != null || key != null || authorities != null || !flags.is("dest-insecure-transport");
+                certificate != null || key != null || caFile != null || !flags.is("dest-insecure-transport");
         return session.target()
                 .as(GlobalFlags.login(flags.text("dest-user"), flags.text("dest-password"), session.passwords()))
                 .at(List.of(session.word(0)))
                 .with(new Target.Encryption(
-                        authorities,
+                        caFile,
                         certificate,
                         key,
                         null,
@@ -122,7 +122,7 @@ public final class MirrorCommand {
     private Mirror copy(Mirror mirror) {
         mirror.base(page -> {
             for (var pair : page.kvs()) {
-                destination.kv().put(moved(pair.key()), pair.value());
+                destination.kv().put(destinationKey(pair.key()), pair.value());
                 copied.incrementAndGet();
             }
         });
@@ -145,7 +145,7 @@ public final class MirrorCommand {
                 commit(ops);
                 revision = event.kv().modRevision();
             }
-            var key = moved(event.kv().key());
+            var key = destinationKey(event.kv().key());
             ops.add(event.isPut() ? Op.put(key, event.kv().value()) : Op.delete(key));
         }
         commit(ops);
@@ -159,14 +159,14 @@ public final class MirrorCommand {
         }
     }
 
-    private Key moved(Key key) {
+    private Key destinationKey(Key key) {
         return newPrefix.plus(key.without(prefixLength));
     }
 
-    private void tellOnAndOn(Session session) {
+    private void reportProgress(Session session) {
         try {
             while (true) {
-                Thread.sleep(TOLD_EVERY);
+                Thread.sleep(REPORT_INTERVAL);
                 session.say(String.valueOf(copied.get()));
                 session.terminal().out().flush();
             }

@@ -55,13 +55,13 @@ public final class TxnCommand {
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
         var txn = TxnRequest.newBuilder();
         prompt(session, "compares:");
-        block(session, in, line -> txn.addCompare(CompareParser.parse(line)));
+        readBlock(session, in, line -> txn.addCompare(CompareParser.parse(line)));
         prompt(session, "success requests (get, put, del):");
-        block(session, in, line -> txn.addSuccess(request(line)));
+        readBlock(session, in, line -> txn.addSuccess(request(line)));
         prompt(session, "failure requests (get, put, del):");
-        block(session, in, line -> txn.addFailure(request(line)));
-        var answer = session.call(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.IF_NOT_SENT, null, ExitCode.ERROR);
-        session.print(KeyPrinter.txn(answer, session.outputRelease()));
+        readBlock(session, in, line -> txn.addFailure(request(line)));
+        var response = session.call(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.IF_NOT_SENT, null, ExitCode.ERROR);
+        session.print(KeyPrinter.txn(response, session.outputRelease()));
     }
 
     private static void prompt(Session session, String text) {
@@ -71,16 +71,16 @@ public final class TxnCommand {
         }
     }
 
-    private static void block(Session session, BufferedReader in, Line each) throws CommandException, IOException {
+    private static void readBlock(Session session, BufferedReader in, Line each) throws CommandException, IOException {
         while (true) {
-            var typed = in.readLine();
-            if (typed == null) {
+            var rawLine = in.readLine();
+            if (rawLine == null) {
                 session.complain(
                         "The input ended early. A transaction has three parts (comparisons, success requests and"
                                 + " failure requests), and each ends with an empty line.");
                 throw new CommandException(ExitCode.INVALID_INPUT, "EOF");
             }
-            var line = RawText.ofLatin1(typed);
+            var line = RawText.ofLatin1(rawLine);
             if (line.isBlank()) {
                 return;
             }

@@ -60,8 +60,8 @@ public final class WatchCommand {
         var client = session.client();
         var progressRequests = new AtomicInteger();
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
-        for (var typed = in.readLine(); typed != null; typed = in.readLine()) {
-            var line = RawText.ofLatin1(typed);
+        for (var rawLine = in.readLine(); rawLine != null; rawLine = in.readLine()) {
+            var line = RawText.ofLatin1(rawLine);
             var words = LineSplitter.of(line);
             if (words.equals(List.of("progress"))) {
                 progressRequests.incrementAndGet();
@@ -71,13 +71,13 @@ public final class WatchCommand {
             } else if (!words.getFirst().equals("watch")) {
                 session.complain("Invalid command " + line + " (only support watch)");
             } else {
-                begin(session, client, words.subList(1, words.size()), progressRequests);
+                startWatch(session, client, words.subList(1, words.size()), progressRequests);
             }
         }
         throw new CommandException(ExitCode.INVALID_INPUT, "Error reading watch request line: EOF");
     }
 
-    private static void begin(Session session, Client client, List<String> words, AtomicInteger progressRequests)
+    private static void startWatch(Session session, Client client, List<String> words, AtomicInteger progressRequests)
             throws CommandException {
         WatchArguments watch;
         try {
@@ -112,7 +112,7 @@ public final class WatchCommand {
             while (batches.hasNext()) {
                 var batch = batches.next();
                 if (!batch.isProgress()) {
-                    show(session, ProtoMessages.watch(batch), words.exec());
+                    printAndExec(session, ProtoMessages.watch(batch), words.exec());
                 } else if (words.option().progress() == WatchOption.Progress.TOLD || served < progressRequests.get()) {
                     served = Math.min(served + 1, progressRequests.get());
                     session.say("progress notify: " + batch.header().revision());
@@ -132,19 +132,19 @@ public final class WatchCommand {
         }
     }
 
-    private static void show(Session session, WatchResponse answer, List<String> exec)
+    private static void printAndExec(Session session, WatchResponse response, List<String> exec)
             throws CommandException, InterruptedException {
-        session.print(KeyPrinter.watch(answer));
+        session.print(KeyPrinter.watch(response));
         if (exec.isEmpty()) {
             return;
         }
-        for (var event : answer.getEventsList()) {
+        for (var event : response.getEventsList()) {
             var failure = Exec.run(
                             session,
                             exec,
                             Map.of(
                                     "ETCD_WATCH_REVISION",
-                                    String.valueOf(answer.getHeader().getRevision()),
+                                    String.valueOf(response.getHeader().getRevision()),
                                     "ETCD_WATCH_EVENT_TYPE",
                                     GoStrconv.quote(event.getType().name()),
                                     "ETCD_WATCH_KEY",

@@ -53,8 +53,8 @@ final class BackupRun {
                 case IOException failed -> new CommandException(ExitCode.IO, IoErrors.of(failed));
                 case Recorder.UnavailableException failed ->
                     new CommandException(ExitCode.BAD_CONNECTION, failed.getMessage());
-                case IllegalArgumentException wrong ->
-                    CommandException.badArguments(String.valueOf(wrong.getMessage()));
+                case IllegalArgumentException invalid ->
+                    CommandException.badArguments(String.valueOf(invalid.getMessage()));
                 case null, default -> new CommandException(ExitCode.ERROR, String.valueOf(e.getCause()));
             };
         }

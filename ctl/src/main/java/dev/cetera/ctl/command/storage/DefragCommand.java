@@ -22,8 +22,8 @@ import java.time.Duration;
 /// The `defrag` command, which rewrites a backend without its free space: online through running members, or offline in
 /// the data directory of a stopped member.
 public final class DefragCommand {
-    private static final Duration TOLD_AFTER = Duration.ofSeconds(1);
-    private static final Duration ASKED_EVERY = Duration.ofMillis(50);
+    private static final Duration HINT_DELAY = Duration.ofSeconds(1);
+    private static final Duration LOCK_RETRY_INTERVAL = Duration.ofMillis(50);
 
     static final Flag LOCK_TIMEOUT =
             Flag.duration("timeout", "0s", "time to wait for the lock on the backend file; 0 for no limit");
@@ -41,7 +41,7 @@ public final class DefragCommand {
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var directory = session.flags().text("data-dir");
         if (directory.isEmpty()) {
-            members(session);
+            online(session);
             return;
         }
         try {
@@ -52,22 +52,22 @@ public final class DefragCommand {
         }
     }
 
-    private static void members(Session session) throws CommandException, IOException {
+    private static void online(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
         var failed = false;
         for (var endpoint : session.selectedEndpoints()) {
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             try {
                 var _ = rpc.callAt(
                         endpoint,
                         MaintenanceGrpc.getDefragmentMethod(),
                         DefragmentRequest.getDefaultInstance(),
                         session.timeout());
-                session.say("Finished defragmenting etcd member[" + endpoint + "]" + took(session, begun, ""));
+                session.say("Finished defragmenting etcd member[" + endpoint + "]" + took(session, startNanos, ""));
             } catch (RpcException e) {
                 failed = true;
-                session.complain("Failed to defragment etcd member[" + endpoint + "]" + took(session, begun, ".") + " ("
-                        + e.getMessage() + ")");
+                session.complain("Failed to defragment etcd member[" + endpoint + "]" + took(session, startNanos, ".")
+                        + " (" + e.getMessage() + ")");
             }
         }
         if (failed) {
@@ -75,9 +75,9 @@ public final class DefragCommand {
         }
     }
 
-    private static String took(Session session, long begunNanos, String end) {
+    private static String took(Session session, long startNanos, String end) {
         return session.has(Feature.CTL_DETAILED_MESSAGES)
-                ? ". took " + GoDuration.text(Duration.ofNanos(System.nanoTime() - begunNanos)) + end
+                ? ". took " + GoDuration.text(Duration.ofNanos(System.nanoTime() - startNanos)) + end
                 : "";
     }
 
@@ -92,28 +92,28 @@ public final class DefragCommand {
     private static void offline(Session session, Path path) throws IOException, InterruptedException {
         var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(path.toString())
                 + ". To defrag a running etcd instance, omit --data-dir.";
-        try (var backend = unlocked(session, path, hint)) {
+        try (var backend = openWhenUnlocked(session, path, hint)) {
             backend.defragment();
         }
     }
 
     /// Opens the backend, waiting until no member holds its lock. Prints `hint` if the wait exceeds a second.
-    static Backend unlocked(Session session, Path path, String hint) throws IOException, InterruptedException {
-        long begun = System.nanoTime();
+    static Backend openWhenUnlocked(Session session, Path path, String hint) throws IOException, InterruptedException {
+        long startNanos = System.nanoTime();
         var limit = session.flags().duration(LOCK_TIMEOUT.name());
-        boolean told = false;
+        boolean hintPrinted = false;
         while (true) {
             try {
                 return Backend.open(Disk.real(), path);
             } catch (LockedException e) {
-                if (limit.isPositive() && System.nanoTime() - begun > limit.toNanos()) {
+                if (limit.isPositive() && System.nanoTime() - startNanos > limit.toNanos()) {
                     throw new IOException("timed out waiting for the lock on " + GoStrconv.quote(path.toString()), e);
                 }
-                if (!told && System.nanoTime() - begun > TOLD_AFTER.toNanos()) {
-                    told = true;
+                if (!hintPrinted && System.nanoTime() - startNanos > HINT_DELAY.toNanos()) {
+                    hintPrinted = true;
                     session.complain(hint);
                 }
-                Thread.sleep(ASKED_EVERY);
+                Thread.sleep(LOCK_RETRY_INTERVAL);
             }
         }
     }

@@ -56,7 +56,7 @@ public final class MigrateCommand {
                     throw new IOException("open " + directory + ": no such file or directory");
                 }
             }
-            if (tree(snap, wal).isEmpty()) {
+            if (loadV2Store(snap, wal).isEmpty()) {
                 session.say("no v2 keys to migrate");
                 return;
             }
@@ -82,7 +82,7 @@ public final class MigrateCommand {
         try {
             var database = DefragCommand.database(flags.text("data-dir"));
             var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
-            try (var backend = DefragCommand.unlocked(session, database, hint)) {
+            try (var backend = DefragCommand.openWhenUnlocked(session, database, hint)) {
                 var migration = new StorageVersionMigration(backend, target);
                 if (migration.current().equals(target)) {
                     session.log("storage version up-to-date");
@@ -103,7 +103,7 @@ public final class MigrateCommand {
         }
     }
 
-    private static V2StoreLoader tree(Path snap, Path wal) throws IOException {
+    private static V2StoreLoader loadV2Store(Path snap, Path wal) throws IOException {
         var now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
         return V2StoreLoader.read(Disk.real(), snap, wal, now);
     }
@@ -112,19 +112,19 @@ public final class MigrateCommand {
             throws CommandException, IOException, InterruptedException {
         var database = snap.resolve("db");
         var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
-        try (var backend = DefragCommand.unlocked(session, database, hint)) {
+        try (var backend = DefragCommand.openWhenUnlocked(session, database, hint)) {
             // Reread the WAL, because a member may have appended to it for as long as it held the backend's lock.
-            var tree = tree(snap, wal);
-            if (tree.lastV3Index() > backend.consistentIndex()) {
+            var v2Store = loadV2Store(snap, wal);
+            if (v2Store.lastV3Index() > backend.consistentIndex()) {
                 throw new CommandException(
                         ExitCode.ERROR,
                         "the WAL has v3 requests that are not yet applied to the backend; start the member and shut it down cleanly first");
             }
-            var nodes = tree.nodes();
+            var nodes = v2Store.nodes();
             if (session.flags().is("no-ttl")) {
                 nodes = nodes.stream().filter(node -> node.ttlSeconds() == 0).toList();
             }
-            transform(session, new Migration(backend, tree.index()), nodes, transformer);
+            transform(session, new Migration(backend, v2Store.index()), nodes, transformer);
         }
     }
 
