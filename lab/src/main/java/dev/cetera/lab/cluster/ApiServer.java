@@ -21,9 +21,9 @@ public final class ApiServer implements AutoCloseable {
     private final String url;
     private final HttpClient http;
 
-    /// Starts it.
+    /// Starts the process.
     ///
-    /// @param tls the certificate for its own port and for the store
+    /// @param tls the certificate for its own port and for its connection to the store
     public ApiServer(Path directory, ClusterTls tls, String store) throws IOException {
         this.tls = tls;
         int port;

@@ -22,19 +22,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Several members that make one cluster, each a process of its own program.
+/// A cluster whose members are separate processes, each of which may run a different program.
 ///
-/// Confined to the thread that made it.
+/// Confined to the thread that created it.
 public final class Cluster implements AutoCloseable {
-    /// Two processors that compile, test and run three servers can be this slow; more is a hang.
+    /// The timeout for every wait. Two cores that compile, test and run three servers can be this slow; anything
+    /// longer is a hang.
     public static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /// What a [Network] calls those that are not members.
+    /// The name of all non-members in a [Network].
     public static final String CLIENTS = "clients";
 
     private static final Duration CALL = Duration.ofSeconds(2);
 
-    /// A change of membership waits for its entry, and the member asked may have lost its leader.
+    /// The deadline for a membership change, which waits for its entry on a member that may have lost its leader.
     private static final Duration CHANGE = Duration.ofSeconds(10);
 
     private final Path root;
@@ -54,8 +55,7 @@ public final class Cluster implements AutoCloseable {
         this.clusterTls = clusterTls;
     }
 
-    /// `size` founding members m1, m2, ... below `root`, not started; `flags` are given to each at every
-    /// start.
+    /// Creates `size` initial members m1, m2, ... under `root` without starting them. Each gets `flags` at every start.
     public static Cluster of(Path root, int size, String... flags) throws IOException {
         var cluster = new Cluster(root, List.of(flags));
         for (int i = 1; i <= size; i++) {
@@ -64,7 +64,7 @@ public final class Cluster implements AutoCloseable {
         return cluster.founded();
     }
 
-    /// The same, by TLS alone, among members and with clients.
+    /// As [#of], with TLS on all peer and client connections.
     public static Cluster encrypted(ClusterTls clusterTls, Path root, int size, String... flags) throws IOException {
         var cluster = new Cluster(root, List.of(flags), clusterTls);
         for (int i = 1; i <= size; i++) {
@@ -73,8 +73,8 @@ public final class Cluster implements AutoCloseable {
         return cluster.founded();
     }
 
-    /// As [#of]; everybody reaches a member through proxies of `network` only. Once the members are healthy,
-    /// [#introduce] them.
+    /// As [#of], but peers and clients reach each member only through the proxies of `network`. Call [#introduce]
+    /// once the members are healthy.
     public static Cluster behind(Network network, Path root, int size, List<String> flags) throws IOException {
         var cluster = new Cluster(root, flags);
         for (int i = 1; i <= size; i++) {
@@ -85,7 +85,7 @@ public final class Cluster implements AutoCloseable {
         return cluster.founded();
     }
 
-    /// Tells `network` who is who.
+    /// Registers each member's ID and name with `network`.
     public void introduce(Network network) {
         for (Member member : members) {
             eventually(member.name() + " says who it is", () -> {
@@ -109,7 +109,7 @@ public final class Cluster implements AutoCloseable {
                 .toList();
     }
 
-    /// Starts the members, each as the program of its place, and returns when all are healthy.
+    /// Starts each member with the program at the same index, and returns when all are healthy.
     public Cluster start(List<Program> programs) throws IOException {
         if (programs.size() != members.size()) {
             throw new IllegalArgumentException(programs.size() + " programs for " + members.size() + " members");
@@ -121,22 +121,22 @@ public final class Cluster implements AutoCloseable {
         return this;
     }
 
-    /// Null without TLS.
+    /// Returns the TLS configuration, or null without TLS.
     public @Nullable ClusterTls tls() {
         return clusterTls;
     }
 
-    /// Those that belong to it now.
+    /// Returns the current members.
     public List<Member> members() {
         return List.copyOf(members);
     }
 
-    /// Counted from 0.
+    /// Returns the member at a zero-based index.
     public Member member(int place) {
         return members.get(place);
     }
 
-    /// Those whose process runs.
+    /// Returns the members whose process is running.
     public List<Member> running() {
         return members.stream().filter(Member::alive).toList();
     }
@@ -145,17 +145,17 @@ public final class Cluster implements AutoCloseable {
         return members.stream().filter(member -> member != than).toList();
     }
 
-    /// A connection that is kept; [#close] ends it.
+    /// Returns a cached connection to `member`, which [#close] closes.
     public RawConnection direct(Member member) {
         return connections.computeIfAbsent(member, RawConnection::new);
     }
 
-    /// What the member says of itself, without asking others.
+    /// Returns the member's local status.
     public StatusResponse status(Member member) {
         return direct(member).maintenance(CALL).status(StatusRequest.getDefaultInstance());
     }
 
-    /// The leader, once all running members name the same one, and it is running.
+    /// Waits until all running members report the same running leader, and returns it.
     public Member leader() {
         var found = new ArrayList<Member>();
         Await.await("all running members have one leader", PATIENCE, () -> {
@@ -178,13 +178,13 @@ public final class Cluster implements AutoCloseable {
         return found.getFirst();
     }
 
-    /// Makes `target` the leader and waits until all say so.
+    /// Transfers leadership to `target` and waits until all running members agree.
     public void moveLeader(Member target) {
         Member leader = leader();
         if (leader == target) {
             return;
         }
-        // A target that is not caught up yet is refused or times out: the caller wants it to lead, so ask again.
+        // The transfer fails or times out while the target is not caught up, so retry.
         eventually("leadership moves to " + target.name(), () -> {
             Member current = leader();
             if (current != target) {
@@ -198,7 +198,7 @@ public final class Cluster implements AutoCloseable {
         });
     }
 
-    /// Adds a member under a new name, through a running one, and gives it back; not started. It will join.
+    /// Adds a member with a new name via a running member, and returns it unstarted. It joins when it is started.
     public Member add(String name, Member through) throws IOException {
         return add(name, through, false);
     }
@@ -210,7 +210,8 @@ public final class Cluster implements AutoCloseable {
 
     private Member add(String name, Member through, boolean learner) throws IOException {
         Member added = Member.in(root, name, clusterTls);
-        // Refused while a member was connected for less than five seconds; known when an earlier try got through.
+        // The request is rejected while any member has been connected for less than five seconds. An earlier attempt
+        // may also have succeeded.
         eventually(name + " is added", () -> {
             if (idOf(added, through) == 0) {
                 var _ = direct(through)
@@ -241,7 +242,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Promotes a learner through a voter, and waits until the learner has applied the promotion.
     public void promote(Member learner, Member through) {
-        // Refused until the learner has caught up.
+        // The request is rejected until the learner has caught up.
         eventually(learner.name() + " is promoted", () -> {
             if (status(learner).getIsLearner()) {
                 var _ = direct(through)
@@ -254,7 +255,7 @@ public final class Cluster implements AutoCloseable {
         });
     }
 
-    /// Removes `member` through another one. Its process, if it runs, is expected to end by itself.
+    /// Removes `member` via another member. If its process is running, it is expected to exit by itself.
     public void remove(Member member, Member through) {
         eventually(member.name() + " is removed", () -> {
             long id = idOf(member, through);
@@ -269,7 +270,7 @@ public final class Cluster implements AutoCloseable {
         removed.add(member);
     }
 
-    /// Identity of `member` as the member `through` knows it, 0 where it doesn't.
+    /// Returns the ID of `member` in the member list of `through`, or 0 if it is not listed.
     public long idOf(Member member, Member through) {
         return listed(through).stream()
                 .filter(listed -> listed.getPeerURLsList().contains(member.peerUrl()))
@@ -285,7 +286,7 @@ public final class Cluster implements AutoCloseable {
                 .getMembersList();
     }
 
-    /// Waits until every running member has applied the same and holds the same, history included.
+    /// Waits until all running members have the same revision, keys and history.
     public StateDigest awaitSame() {
         var found = new ArrayList<StateDigest>();
         try {
@@ -310,7 +311,7 @@ public final class Cluster implements AutoCloseable {
         return members.stream().map(Member::name).collect(Collectors.joining(", "));
     }
 
-    /// [Await] with this cluster's patience; on failure the ends of all logs are told.
+    /// Waits up to [#PATIENCE] for `condition`. A failure includes the tail of every member's log.
     public void eventually(String what, Callable<Boolean> condition) {
         try {
             Await.await(what, PATIENCE, condition);
@@ -332,7 +333,7 @@ public final class Cluster implements AutoCloseable {
         return text.toString();
     }
 
-    /// Kills what runs; files stay.
+    /// Kills all running members and keeps their files.
     @Override
     public void close() {
         connections.values().forEach(RawConnection::close);

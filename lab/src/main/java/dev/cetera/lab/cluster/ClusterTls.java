@@ -41,7 +41,7 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
                 TrainingCertificates.authorities(directory), type.certificate(directory), type.key(directory));
     }
 
-    /// What a member is started with.
+    /// Returns the TLS flags for a member.
     List<String> flags() {
         return List.of(
                 "--cert-file=" + certificate,

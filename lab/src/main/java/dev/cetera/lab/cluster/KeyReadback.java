@@ -35,25 +35,25 @@ final class KeyReadback {
         return found.get(key);
     }
 
-    /// The number that is its value; 0 where there is no such key.
+    /// Returns the key's value as a number, or 0 if the key does not exist.
     long value(ByteString key) {
         KeyValue kv = find(key);
         return kv == null ? 0 : Long.parseLong(kv.getValue().toStringUtf8());
     }
 
-    /// How often it was changed; 0 where there is no such key.
+    /// Returns the key's version, or 0 if the key does not exist.
     long version(ByteString key) {
         KeyValue kv = find(key);
         return kv == null ? 0 : kv.getVersion();
     }
 
-    /// Where it was changed last; 0 where there is no such key.
+    /// Returns the key's mod revision, or 0 if the key does not exist.
     long revision(ByteString key) {
         KeyValue kv = find(key);
         return kv == null ? 0 : kv.getModRevision();
     }
 
-    /// How many keys are there that nobody has asked for.
+    /// Returns the number of stored keys that were never looked up.
     long strangers() {
         return found.keySet().stream().filter(key -> !asked.contains(key)).count();
     }

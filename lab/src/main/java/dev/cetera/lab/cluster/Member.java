@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One member: ports, a data directory, a log file, and the process while there is one. A cluster of its own
-/// unless a [Cluster] says otherwise.
+/// A member: its ports, data directory, log file and, while it runs, its process. It forms a single-member cluster
+/// unless it belongs to a [Cluster].
 ///
-/// Confined to the thread that made it, but for [#close]. Ends with this JVM at the latest.
+/// Confined to the thread that created it, except for [#close]. A shutdown hook kills the process when this JVM exits.
 public final class Member implements AutoCloseable {
-    /// A JVM on a busy machine with two cores takes a few seconds; ten times that is a hang.
+    /// The startup timeout. A JVM takes a few seconds on a busy two-core machine; ten times that is a hang.
     private static final Duration START = Duration.ofSeconds(60);
 
     private static final Duration STOP = Duration.ofSeconds(30);
@@ -39,21 +39,21 @@ public final class Member implements AutoCloseable {
     private final HttpClient http;
     private final int clientPort;
     private final int peerPort;
-    /// Keep the ports from others until the first start.
+    /// Sockets that reserve the ports until the first start.
     private final List<ServerSocket> held;
 
-    /// Where others connect to: the ports above, or proxies in front of them.
+    /// The advertised ports: either the listening ports or those of proxies in front of them.
     private int peerEntrance;
 
     private int clientEntrance;
 
-    /// What it is told of the cluster at every start, beside names and addresses.
+    /// The cluster flags passed at every start, in addition to the name and URLs.
     private List<String> bootstrap;
 
-    /// Read by the shutdown hook, too.
+    /// Volatile because the shutdown hook reads it.
     private volatile @Nullable Process process;
 
-    /// Nothing is started any more.
+    /// Once set, no further process is started.
     @GuardedBy("this")
     private boolean closed;
 
@@ -79,25 +79,23 @@ public final class Member implements AutoCloseable {
         this.bootstrap = List.of("--initial-cluster=" + name + "=" + peerUrl());
     }
 
-    /// A member named `name` on free ports of the loopback address, its data directory and log below `root`;
-    /// not started.
+    /// Creates an unstarted member on free loopback ports, with its data directory and log under `root`.
     public static Member in(Path root, String name) throws IOException {
         return in(root, name, null);
     }
 
-    /// The same; with an encryption, it talks to clients and other members by that alone.
+    /// Creates an unstarted member that uses TLS for all client and peer connections, unless `clusterTls` is null.
     public static Member in(Path root, String name, @Nullable ClusterTls clusterTls) throws IOException {
         return new Member(name, root.resolve(name + ".etcd"), root.resolve(name + ".log"), clusterTls);
     }
 
-    /// Another one on other ports, with a log of its own named after `kind`, that wants the same data
-    /// directory; not started.
+    /// Creates an unstarted member with the same data directory, different ports and its own log, named after `kind`.
     public Member rival(String kind) throws IOException {
         return new Member(name, dataDir, log.resolveSibling(name + "-rival-" + kind + ".log"), clusterTls);
     }
 
-    /// Before the first start: others, members and clients alike, are to reach it through proxies only. What
-    /// this class and [RawConnection] ask of it goes by the direct way.
+    /// Routes peer and client traffic through proxies. Must be called before the first start. This class and
+    /// [RawConnection] still connect directly.
     void behind(Network network) throws IOException {
         peerEntrance = network.peers(name, Ports.hold(), peerPort).entrance();
         clientEntrance =
@@ -105,7 +103,7 @@ public final class Member implements AutoCloseable {
         bootstrap = List.of("--initial-cluster=" + name + "=" + peerUrl());
     }
 
-    /// Flags given at every start from now on.
+    /// Sets the cluster flags for all future starts.
     void bootstrap(List<String> flags) {
         this.bootstrap = List.copyOf(flags);
     }
@@ -114,7 +112,7 @@ public final class Member implements AutoCloseable {
         return name;
     }
 
-    /// What was started last.
+    /// Returns the program that was started last.
     public Program program() {
         if (program == null) {
             throw new IllegalStateException(name + " was never started");
@@ -126,22 +124,22 @@ public final class Member implements AutoCloseable {
         return dataDir;
     }
 
-    /// Output of every process that this member has been, one after the other.
+    /// Returns the log file, to which every process of this member appends its output.
     public Path log() {
         return log;
     }
 
-    /// The client URL that it listens at.
+    /// Returns the client URL that the member listens on.
     public String endpoint() {
         return scheme() + clientPort;
     }
 
-    /// Port for clients, through the proxy if there is one.
+    /// Returns the advertised client port, which is the proxy's if there is one.
     public int clientEntrance() {
         return clientEntrance;
     }
 
-    /// The URL for other members.
+    /// Returns the advertised peer URL.
     public String peerUrl() {
         return scheme() + peerEntrance;
     }
@@ -150,7 +148,7 @@ public final class Member implements AutoCloseable {
         return clusterTls == null ? "http://127.0.0.1:" : "https://127.0.0.1:";
     }
 
-    /// Null when it talks in plain text.
+    /// Returns the TLS configuration, or null without TLS.
     @Nullable
     ClusterTls encryption() {
         return clusterTls;
@@ -160,37 +158,38 @@ public final class Member implements AutoCloseable {
         return peerPort;
     }
 
-    /// Process id of the running server.
+    /// Returns the process ID of the running server.
     public long pid() {
         return running().pid();
     }
 
-    /// True while the process runs.
+    /// Returns whether the process is running.
     public boolean alive() {
         Process last = process;
         return last != null && last.isAlive();
     }
 
-    /// Starts it without `--initial-cluster` from now on, as discovery requires.
+    /// Omits `--initial-cluster` from all future starts, as discovery requires.
     public void omitInitialCluster() {
         bootstrap = List.of();
     }
 
-    /// Frees the ports before the first start, so that connections are refused as by any member that is down.
+    /// Releases the reserved ports before the first start, so that connections are refused as they are for a member
+    /// that is down.
     public void releasePorts() throws IOException {
         for (ServerSocket port : held) {
             port.close();
         }
     }
 
-    /// Starts `program` and returns when the member answers that it is healthy.
+    /// Starts `program` and waits until the member reports that it is healthy.
     public Member start(Program program, String... moreFlags) throws IOException, InterruptedException {
         launch(program, moreFlags);
         awaitHealthy(START);
         return this;
     }
 
-    /// Starts `program` and returns at once.
+    /// Starts the program and returns immediately.
     public void launch(Program next, String... moreFlags) throws IOException {
         Process before = process;
         if (before != null && before.isAlive()) {
@@ -219,7 +218,7 @@ public final class Member implements AutoCloseable {
         }
         releasePorts();
         Process started;
-        synchronized (this) { // the shutdown hook comes before or after, and then finds the process
+        synchronized (this) { // the shutdown hook either prevents the start or sees the process
             if (closed) {
                 throw new IllegalStateException(name + " is closed");
             }
@@ -230,7 +229,7 @@ public final class Member implements AutoCloseable {
         started.getOutputStream().close();
     }
 
-    /// Waits until `/health` says yes; fails at once, with the end of the log, when the process ends instead.
+    /// Waits until `/health` reports healthy. If the process exits instead, fails immediately with the tail of the log.
     public void awaitHealthy(Duration deadline) {
         Process started = running();
         try {
@@ -243,12 +242,12 @@ public final class Member implements AutoCloseable {
         }
     }
 
-    /// True when it serves, and has a leader.
+    /// Returns whether the member is serving and has a leader.
     public boolean healthy() throws IOException, InterruptedException {
         return get("/health").body().contains("true");
     }
 
-    /// One HTTP request to the client port.
+    /// Sends a GET request to the client port.
     public HttpResponse<String> get(String path) throws IOException, InterruptedException {
         var request = HttpRequest.newBuilder(URI.create(endpoint() + path))
                 .version(HttpClient.Version.HTTP_1_1)
@@ -257,24 +256,24 @@ public final class Member implements AutoCloseable {
         return http.send(request, HttpResponse.BodyHandlers.ofString());
     }
 
-    /// SIGTERM; returns the exit code.
+    /// Sends SIGTERM and returns the exit code.
     public int terminate() throws InterruptedException {
         running().destroy();
         return awaitExit();
     }
 
-    /// SIGKILL: nothing of the process runs any more.
+    /// Sends SIGKILL and waits for the process to exit.
     public void kill() throws InterruptedException {
         running().destroyForcibly();
         awaitExit();
     }
 
-    /// SIGSTOP: alive, but deaf.
+    /// Suspends the process with SIGSTOP.
     public void freeze() throws IOException, InterruptedException {
         signal("STOP");
     }
 
-    /// SIGCONT after [#freeze].
+    /// Resumes the process with SIGCONT after [#freeze].
     public void thaw() throws IOException, InterruptedException {
         signal("CONT");
     }
@@ -289,7 +288,7 @@ public final class Member implements AutoCloseable {
         }
     }
 
-    /// Exit code, once the process has ended by itself or by a signal.
+    /// Waits for the process to exit and returns its exit code.
     public int awaitExit() throws InterruptedException {
         Process ending = running();
         if (!ending.waitFor(STOP.toSeconds(), TimeUnit.SECONDS)) {
@@ -298,19 +297,19 @@ public final class Member implements AutoCloseable {
         return ending.exitValue();
     }
 
-    /// What was logged after the first `from` bytes. See [#logLength].
+    /// Returns the log after the first `from` bytes. See [#logLength].
     public String logFrom(long from) throws IOException {
         byte[] all = Files.readAllBytes(log);
         return new String(all, (int) from, all.length - (int) from, StandardCharsets.UTF_8);
     }
 
-    /// Bytes logged so far.
+    /// Returns the size of the log in bytes.
     public long logLength() throws IOException {
         return Files.size(log);
     }
 
-    /// The last lines of the log of a server that does not do what it should. The stacks of its threads follow
-    /// them in the log: evidence. An etcd ends by that.
+    /// Returns the tail of a misbehaving server's log, then sends SIGQUIT so that a thread dump is appended to the
+    /// log. Go etcd exits on that signal.
     String accuse() {
         String tail = logTail();
         if (alive()) {
@@ -325,7 +324,7 @@ public final class Member implements AutoCloseable {
         return tail;
     }
 
-    /// The last lines of the log.
+    /// Returns the last lines of the log.
     public String logTail() {
         try {
             List<String> lines = Files.readAllLines(log, StandardCharsets.UTF_8);
@@ -343,7 +342,7 @@ public final class Member implements AutoCloseable {
         return current;
     }
 
-    /// Kills the process if it still runs, for good; files stay.
+    /// Kills the process if it is running and prevents further starts. Files are kept.
     @Override
     public synchronized void close() {
         closed = true;

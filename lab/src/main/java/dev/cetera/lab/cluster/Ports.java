@@ -6,11 +6,11 @@ import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Free ports of the loopback address that stay free while the server that owns them is down.
+/// Allocates loopback ports that stay free while the server that owns them is down.
 ///
-/// The kernel's own choice won't do for that: it comes from the range that outgoing connections take theirs
-/// from. Members dial one that is down ten times a second, so that sooner or later one of them would hold its
-/// port, or even be connected to itself.
+/// Kernel-assigned ports are unsuitable because they come from the ephemeral range, which outgoing connections also
+/// use. Peers dial a stopped member ten times a second, so one of them would eventually take its port, or even connect
+/// to itself.
 public final class Ports {
     /// Below the ephemeral ports of Linux (32768) and of IANA (49152).
     private static final int FIRST = 12_000;
@@ -27,7 +27,8 @@ public final class Ports {
 
     private Ports() {}
 
-    /// Holds a port until the caller closes it, right before the server wants it; or takes connections itself.
+    /// Binds a free port. The caller either closes the socket just before a server binds the port, or accepts
+    /// connections on it.
     public static ServerSocket hold() throws IOException {
         IOException last = new IOException("no free port");
         for (int i = 0; i < ATTEMPTS; i++) {

@@ -13,15 +13,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/// A server program that takes etcd's flags.
+/// A server program that accepts etcd's flags.
 ///
-/// @param command how it is started, flags follow
-/// @param environment variables set for it beside the inherited ones
+/// @param command the command line, to which flags are appended
+/// @param environment variables set in addition to the inherited ones
 public record Program(String name, List<String> command, Map<String, String> environment) {
     private static final Pattern VERSION = Pattern.compile("etcd Version: (\\d+\\.\\d+\\.\\d+)");
     private static final Pattern RELEASE = Pattern.compile("etcd-(\\d+\\.\\d+)");
 
-    /// Guarded by the class.
+    /// Whether the AOT training runs have been done. Guarded by the class monitor.
     private static boolean rehearsed;
 
     public Program {
@@ -29,23 +29,23 @@ public record Program(String name, List<String> command, Map<String, String> env
         environment = Map.copyOf(environment);
     }
 
-    /// The `bin/cetera` of this repository, built first when its sources are newer.
+    /// Returns this repository's `bin/cetera`, which rebuilds first if the sources have changed.
     public static Program cetera() {
         return new Program("cetera", List.of(repository().resolve("bin/cetera").toString()), Map.of());
     }
 
-    /// The `etcd` of the path: Debian's 3.4.
+    /// Returns the `etcd` on the `PATH`, which is Debian's 3.4.
     public static Program etcd() {
         return new Program("etcd", List.of("etcd"), Map.of());
     }
 
-    /// The Go etcd of a minor release, "3.2" to "3.7". See [ReferencePrograms].
+    /// Returns the Go etcd of a minor release, "3.2" to "3.7". See [ReferencePrograms].
     public static Program etcd(String release) {
         String name = "etcd-" + release;
         return new Program(name, List.of(ReferencePrograms.path(name, "etcd").toString()), Map.of());
     }
 
-    /// "cetera", "etcd", a release such as "etcd-3.6", or the path of a program that takes etcd's flags.
+    /// Resolves "cetera", "etcd", a release such as "etcd-3.6", or the path of a program that accepts etcd's flags.
     public static Program named(String name) {
         return switch (name) {
             case "cetera" -> cetera();
@@ -65,13 +65,13 @@ public record Program(String name, List<String> command, Map<String, String> env
         return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + users));
     }
 
-    /// What the tests try: `bin/cetera` as the running Maven build made it, or what the system property
-    /// `cetera.server` [names][#named] instead. The first call after a build makes the AOT caches, which takes some
-    /// seconds.
+    /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
+    /// [named][#named] by the system property `cetera.server`. The first call after a build creates the AOT caches,
+    /// which takes a few seconds.
     public static Program underLoad() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
         rehearseOnce();
-        // A build started from inside a build would rewrite the jars that this very process runs on.
+        // A nested build would overwrite the jars that this process is running from.
         return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never"));
     }
 
@@ -86,7 +86,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         rehearsed = true;
     }
 
-    /// Runs a process to its end.
+    /// Runs a process to completion and returns its output.
     private static String said(ProcessBuilder builder) {
         try (var out = builder.redirectErrorStream(true).start().getInputStream()) {
             return new String(out.readAllBytes(), StandardCharsets.UTF_8);
@@ -95,9 +95,8 @@ public record Program(String name, List<String> command, Map<String, String> env
         }
     }
 
-    /// Real etcds of other versions than the path's: one for each folder, separated by colons, that the
-    /// variable `CETERA_ETCD_BINARIES` names. Each folder holds an `etcd`. Without the variable, the
-    /// reference programs of 3.2 and 3.3.
+    /// Returns Go etcd versions other than the one on the `PATH`: the `etcd` in each directory of the
+    /// colon-separated `CETERA_ETCD_BINARIES`, or the reference programs for 3.2 and 3.3 if that variable is unset.
     public static List<Program> moreEtcds() {
         String folders = System.getenv("CETERA_ETCD_BINARIES");
         if (folders == null) {
@@ -118,7 +117,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         return found;
     }
 
-    /// Version of the server, x.y.z, as the program itself says.
+    /// Returns the x.y.z version that `--version` prints.
     public String version() {
         var asked = new ArrayList<>(command);
         asked.add("--version");
@@ -132,22 +131,22 @@ public record Program(String name, List<String> command, Map<String, String> env
         return version.group(1);
     }
 
-    /// The same with more variables set.
+    /// Returns a copy with additional environment variables.
     public Program with(Map<String, String> more) {
         var all = new HashMap<>(environment);
         all.putAll(more);
         return new Program(name, command, all);
     }
 
-    /// The same program with more flags at every start.
+    /// Returns a copy that passes additional flags at every start.
     public Program withFlags(String... flags) {
         var all = new ArrayList<>(command);
         all.addAll(List.of(flags));
         return new Program(name, all, environment);
     }
 
-    /// The folder that holds `bin/cetera`: the one that `bin/lab` names, else the current one or the nearest
-    /// above it.
+    /// Returns the directory that contains `bin/cetera`. The search goes upward from `cetera.root`, which `bin/lab`
+    /// sets, or from the working directory.
     public static Path repository() {
         Path start = Path.of(System.getProperty("cetera.root", "")).toAbsolutePath();
         for (Path dir = start; dir != null; dir = dir.getParent()) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe, as channels are.
 public final class RawConnection implements AutoCloseable {
-    /// The first key of all; as the end of a range: no end.
+    /// The smallest key. As a range end, it means that the range is unbounded.
     public static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
     private static final ByteString SUCCESSOR = FIRST_KEY;
@@ -50,8 +50,8 @@ public final class RawConnection implements AutoCloseable {
         return channel;
     }
 
-    /// Stubs whose calls must be answered within `deadline` from now. A connection that failed before is tried
-    /// again at once, not when its back-off allows.
+    /// Returns a stub whose calls must complete within `deadline` from now. A failed connection is retried
+    /// immediately, without backoff.
     public KVGrpc.KVBlockingStub kv(Duration deadline) {
         return KVGrpc.newBlockingStub(awake()).withDeadlineAfter(deadline);
     }
@@ -77,8 +77,8 @@ public final class RawConnection implements AutoCloseable {
         return channel;
     }
 
-    /// Tells `each` what a range request over many keys finds, in the order of the keys. It is made in pieces,
-    /// each within `deadline`; without a revision the pieces need not be of one moment.
+    /// Passes every key of a large range to `each`, in key order. The range is read in pages, each within
+    /// `deadline`. Unless the request sets a revision, the pages may come from different revisions.
     public void scan(RangeRequest whole, Duration deadline, Consumer<KeyValue> each) {
         ByteString from = whole.getKey();
         RangeResponse page;
@@ -92,7 +92,7 @@ public final class RawConnection implements AutoCloseable {
         } while (page.getMore());
     }
 
-    /// Makes `count` puts, many at a time; all have been acknowledged when it returns.
+    /// Sends `count` puts concurrently and returns when all are acknowledged.
     public void putAll(long count, LongFunction<PutRequest> request) throws InterruptedException {
         var kv = KVGrpc.newStub(channel);
         var free = new Semaphore(IN_FLIGHT);
@@ -102,7 +102,7 @@ public final class RawConnection implements AutoCloseable {
             kv.put(request.apply(i), new StreamObserver<>() {
                 @Override
                 public void onNext(PutResponse response) {
-                    // That it was answered is all that matters.
+                    // Only completion matters.
                 }
 
                 @Override
@@ -124,7 +124,7 @@ public final class RawConnection implements AutoCloseable {
         }
     }
 
-    /// Hash of everything that is visible or kept at the current revision.
+    /// Returns the HashKV response for the current revision, which covers the retained history.
     public HashKVResponse hash() {
         return MaintenanceGrpc.newBlockingStub(channel).hashKV(HashKVRequest.getDefaultInstance());
     }

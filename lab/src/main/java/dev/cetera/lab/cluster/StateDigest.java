@@ -59,7 +59,7 @@ public record StateDigest(long revision, String visible, long count, OptionalInt
         }
     }
 
-    /// True when all agree. Those without a history hash are compared by what is visible.
+    /// Returns whether all digests agree. A digest without a history hash is compared by its visible keys only.
     static boolean same(List<StateDigest> all) {
         boolean visible = all.stream()
                         .map(one -> one.revision + "/" + one.count + "/" + one.visible)

@@ -38,7 +38,7 @@ public final class VerifyingWatcher implements AutoCloseable {
         this.thread = Thread.ofPlatform().name("watching").daemon().unstarted(this::run);
     }
 
-    /// Watches from revision 1, at the member in place `first` to begin with.
+    /// Starts watching from revision 1, initially on the member at index `first`.
     public static VerifyingWatcher start(List<Member> members, int first) {
         var verifyingWatcher = new VerifyingWatcher(members, first, 0);
         verifyingWatcher.thread.start();
@@ -108,17 +108,17 @@ public final class VerifyingWatcher implements AutoCloseable {
         }
     }
 
-    /// Revision of the newest event.
+    /// Returns the revision of the latest event.
     public synchronized long seen() {
         return seen;
     }
 
-    /// How often it was begun anew, the first time included.
+    /// Returns how many times the watch was created, including the first time.
     public synchronized int streams() {
         return streams;
     }
 
-    /// Waits for the events up to `revision`, and fails when they were not exactly what `member` holds.
+    /// Waits for the events up to `revision`, and fails unless they match the keys that `member` stores.
     public void verify(Member member, long revision) {
         Await.await("the watch has come to revision " + revision, Cluster.PATIENCE, () -> seen() >= revision);
         Map<ByteString, KeyValue> held;

@@ -10,8 +10,7 @@ import java.util.Map;
 public final class WriteLog {
     private static final int MAX_BROKEN = 20;
 
-    /// Pairs in the order of the acknowledgements: sent at, acknowledged at, in the nanoseconds of
-    /// [System#nanoTime].
+    /// Pairs of send time and acknowledgment time, from [System#nanoTime], in acknowledgment order.
     private long[] writes = new long[1 << 12];
 
     private int used;
@@ -39,17 +38,17 @@ public final class WriteLog {
         }
     }
 
-    /// Number of acknowledged writes.
+    /// Returns the number of acknowledged writes.
     public synchronized int count() {
         return used / 2;
     }
 
-    /// Highest revision that a write was acknowledged with. A linearizable read that starts now shows it.
+    /// Returns the highest acknowledged revision. A linearizable read that starts now must observe it.
     public synchronized long newestRevision() {
         return newestRevision;
     }
 
-    /// Longest time without an acknowledgement, of those that began at `fromNanos` or later.
+    /// Returns the longest gap between acknowledgments that began at or after `fromNanos`.
     public synchronized long longestGapNanos(long fromNanos) {
         long longest = 0;
         for (int i = 2; i < used; i += 2) {
@@ -60,14 +59,14 @@ public final class WriteLog {
         return longest;
     }
 
-    /// Fails when a promise was broken.
+    /// Fails if any guarantee was violated.
     public synchronized void check() {
         if (brokenCount > 0) {
             throw new AssertionError(brokenCount + " promises broken:\n" + broken);
         }
     }
 
-    /// One line: how many writes, and which failures how often.
+    /// Returns a one-line summary with the number of writes and the count of each failure.
     @Override
     public synchronized String toString() {
         return count() + " writes acknowledged, failures " + failures;

@@ -16,11 +16,11 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
-/// One client among [Writers]. Confined to its thread until that has ended.
+/// One client of [Writers]. Confined to its thread until that thread exits.
 final class Writer {
     static final int COUNTERS = 3;
 
-    /// Of every key the part before the first slash.
+    /// The prefixes of all written keys, up to the first slash.
     static final List<String> FOLDERS = List.of("put", "counter", "done");
 
     private static final long UNKNOWN = 0;
@@ -33,7 +33,7 @@ final class Writer {
     private final Duration deadline;
     private int current;
 
-    /// Revision of each put by its number, [#UNKNOWN] where no acknowledgement came.
+    /// The revision of each put by sequence number, or [#UNKNOWN] if it was not acknowledged.
     private long[] puts = new long[1 << 10];
 
     private int putCount;
@@ -57,7 +57,8 @@ final class Writer {
         return ByteString.copyFromUtf8("counter/" + counter);
     }
 
-    /// How many increments of the counter by this writer have taken effect: written together with the counter.
+    /// Returns the key that counts this writer's applied increments of the counter. It is written in the same
+    /// transaction as the counter.
     static ByteString doneKey(int counter, int writer) {
         return ByteString.copyFromUtf8("done/" + counter + "/" + writer);
     }
@@ -70,7 +71,7 @@ final class Writer {
         return tried[counter];
     }
 
-    /// One call, or the few of one increment.
+    /// Performs one read, put or increment.
     void step() {
         RawConnection member = members.get(current);
         try {
@@ -82,7 +83,7 @@ final class Writer {
         } catch (StatusRuntimeException e) {
             Status status = e.getStatus();
             if (Writers.excusable(e)) {
-                // The text of a missed deadline is different every time.
+                // The description of an exceeded deadline differs on every call.
                 boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
                 writeLog.failed(status.getCode() + (late ? "" : " " + status.getDescription()));
             } else {
@@ -122,9 +123,9 @@ final class Writer {
         return ByteString.copyFromUtf8(Long.toString(value));
     }
 
-    /// Exactly once, though an attempt without an answer may take effect later: an attempt compares the
-    /// counter with what it was, and a counter never has a value twice; and the next attempt writes the same
-    /// number of increments done, unless the one before is found to have taken effect.
+    /// Increments a counter exactly once, even though an attempt without a response may be applied later. Each
+    /// attempt compares the counter with the value that it read, and a counter never repeats a value. The next
+    /// attempt writes the same increment count unless it finds that the previous one was applied.
     private void increment(RawConnection member, int counter) {
         ByteString counterKey = counterKey(counter);
         ByteString doneKey = doneKey(counter, number);
@@ -172,7 +173,7 @@ final class Writer {
                 .build();
     }
 
-    /// Of the range at `place`; 0 where the key does not exist.
+    /// Returns the value read by the range at the given index, or 0 if the key does not exist.
     private static long value(TxnResponse response, int place) {
         var range = response.getResponses(place).getResponseRange();
         return range.getKvsCount() == 0
@@ -180,7 +181,7 @@ final class Writer {
                 : Long.parseLong(range.getKvs(0).getValue().toStringUtf8());
     }
 
-    /// Tells `problem` each put that is not as it was acknowledged.
+    /// Reports to `problem` each put whose stored state differs from what was acknowledged.
     void verifyPuts(KeyReadback keyReadback, Consumer<String> problem) {
         for (int put = 0; put < putCount; put++) {
             ByteString key = putKey(number, put);

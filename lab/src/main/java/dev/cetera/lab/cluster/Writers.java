@@ -11,22 +11,20 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
-/// Writes to a cluster without pause while things happen to it, and says at the end whether every promise was
-/// kept.
+/// Writes to a cluster continuously during a test, and verifies the consistency guarantees at the end.
 ///
-/// Each writer is a thread that speaks to one member, and turns to the next one when a call fails. It puts
-/// keys that nobody else writes, counts shared counters up by compare-and-swap, and reads. What it was
-/// promised:
-/// - an acknowledged put is there, at the revision that was acknowledged; one that failed may be there or not;
-/// - a counter is exactly as high as the number of increments that took effect, each of them once;
-/// - a linearizable read shows every write that had been acknowledged before it began.
+/// Each writer is a thread that calls one member and fails over to the next when a call fails. It puts its own keys,
+/// increments shared counters by compare-and-swap, and reads. The guarantees are:
+/// - an acknowledged put is stored at the acknowledged revision, while a failed put may or may not be stored;
+/// - a counter equals the number of applied increments, each counted once;
+/// - a linearizable read observes every write that was acknowledged before it began.
 public final class Writers implements AutoCloseable {
-    /// How hard to try.
+    /// The intensity of the load.
     ///
-    /// @param pause between two calls of one writer
-    /// @param deadline of one call; with a member that hangs a writer loses this much time
+    /// @param pause the delay between two calls of one writer
+    /// @param deadline the deadline of each call, which is how long a hung member stalls a writer
     public record Pace(int writers, Duration pause, Duration deadline) {
-        /// Enough to see a gap of a few milliseconds, little enough to leave the processors to the servers.
+        /// Fast enough to detect a gap of a few milliseconds, yet light enough to leave the CPU to the servers.
         public static final Pace GENTLE = new Pace(4, Duration.ofMillis(2), Duration.ofSeconds(1));
     }
 
@@ -37,7 +35,7 @@ public final class Writers implements AutoCloseable {
 
     private Writers() {}
 
-    /// Starts writing to `members`, those that are down included; returns after the first acknowledged writes.
+    /// Starts writing to `members`, including those that are down, and returns after the first writes are acknowledged.
     public static Writers start(List<Member> members, Pace pace, long seed) {
         var all = new Writers();
         for (Member member : members) {
@@ -74,13 +72,13 @@ public final class Writers implements AutoCloseable {
         return writeLog;
     }
 
-    /// Waits until `count` more writes were acknowledged.
+    /// Waits until `count` more writes are acknowledged.
     public void awaitMore(int count) {
         int enough = writeLog.count() + count;
         Await.await(count + " more writes", Cluster.PATIENCE, () -> writeLog.count() >= enough);
     }
 
-    /// Lets the calls that are under way end; nothing is written any more.
+    /// Stops writing and waits for in-flight calls to finish.
     public void stop() throws InterruptedException {
         stopping = true;
         for (Writer writer : writers) {
@@ -88,7 +86,7 @@ public final class Writers implements AutoCloseable {
         }
     }
 
-    /// After [#stop]: reads everything back through `member` and fails when a promise was broken.
+    /// Reads everything back from `member` and fails if a guarantee was violated. Call after [#stop].
     public void verify(Member member) {
         try (var rawConnection = new RawConnection(member)) {
             KeyReadback keyReadback = KeyReadback.of(rawConnection);
@@ -134,7 +132,7 @@ public final class Writers implements AutoCloseable {
         connections.forEach(RawConnection::close);
     }
 
-    /// A linearizable read of one key; throws like any call.
+    /// Performs a linearizable read of one key and returns the header revision. Throws if the call fails.
     static long read(RawConnection rawConnection, Duration deadline, ByteString key) {
         return rawConnection
                 .kv(deadline)
@@ -143,12 +141,12 @@ public final class Writers implements AutoCloseable {
                 .getRevision();
     }
 
-    /// Refusals that a client has to expect while members come and go. UNKNOWN is what etcd 3.2 to 3.4 say for
-    /// a dropped proposal or a deadline of their own, and what a client makes of a connection that was cut.
+    /// Returns whether a client must expect this error while members stop and start. etcd 3.2 to 3.4 return UNKNOWN
+    /// for a dropped proposal or a server-side deadline, and gRPC clients report it for a broken connection.
     static boolean excusable(StatusRuntimeException e) {
         return switch (e.getStatus().getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, CANCELLED, UNKNOWN -> true;
-            // A change of users or roles overtook the request.
+            // Users or roles changed while the request was in flight.
             case INVALID_ARGUMENT ->
                 "etcdserver: revision of auth store is old".equals(e.getStatus().getDescription());
             default -> false;

@@ -26,16 +26,16 @@ final class AuthRequests {
     private static final List<String> ROLES = List.of("r1", "r2");
     private static final List<String> PASSWORDS = List.of("one", "two");
 
-    /// bcrypt uses 72 bytes.
+    /// Edge cases, some of them at bcrypt's limit of 72 bytes.
     private static final List<String> ODD_PASSWORDS = List.of("", "p".repeat(72), "p".repeat(73), "\u00e4\u20ac");
 
-    /// Base64 of a bcrypt hash of cost 4, Base64 of other text, and no Base64.
+    /// A Base64-encoded bcrypt hash of cost 4, other Base64-encoded text, and invalid Base64.
     private static final List<String> HASHES = List.of(
             "JDJhJDA0JFpqSXpPREk1TWpVNVlqRm1OdTlIWS5qOFlNcXlYbC5jU0hRLkFqU0ZNMFZ6N2FrR0Qy", "aGFzaA==", "not base64!");
 
     private final Values values;
 
-    /// Ranges that were granted, so that some revocations and repeated grants hit.
+    /// Previously granted ranges, reused so that some revocations and repeated grants match an existing permission.
     private final List<Values.Range> granted = new ArrayList<>();
 
     AuthRequests(Values values) {

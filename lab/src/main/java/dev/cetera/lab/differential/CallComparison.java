@@ -27,7 +27,7 @@ final class CallComparison {
     /// Members drop a simple token that is unused for five minutes.
     private static final Duration TOKEN_LIFETIME = Duration.ofMinutes(3);
 
-    /// A shorter lease could expire during a history.
+    /// The minimum TTL of a lease that is kept. A shorter lease could expire during a history.
     private static final long LONG_TTL = 3600;
 
     private record Tokens(@Nullable String mixed, @Nullable String reference, long issuedAt) {
@@ -64,7 +64,7 @@ final class CallComparison {
                 || (call.rpc().isAuth()
                         && !call.rpc().isReadOnly()
                         && !call.rpc().is("Authenticate"))) {
-            // Whether these overtake a watcher depends on timing.
+            // Whether a watcher receives its pending events before these calls take effect depends on timing.
             closeWatches();
         }
         Tokens token = tokens(call.caller());
@@ -134,7 +134,7 @@ final class CallComparison {
     private Outcome send(Deployment cluster, Call call, @Nullable String token) {
         prepare(cluster, call);
         if (call.rpc().is("Observe")) {
-            // Without a leader it would wait for one.
+            // Observe would block until the election has a leader.
             Outcome leader = cluster.client().send(call.member(), token, new Request("Leader", call.request()));
             if (!leader.succeeded()) {
                 return leader;

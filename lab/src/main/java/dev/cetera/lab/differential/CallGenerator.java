@@ -6,10 +6,9 @@ import dev.cetera.lab.differential.Step.Call;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Generates the calls between two life-cycle steps: requests, the members they enter at, and their callers.
+/// Generates the calls between two life-cycle steps: the requests, the members that receive them, and their callers.
 ///
-/// Each history switches some kinds of calls off, so that one frequent failure does not hide the others.
-/// Not thread-safe.
+/// Each history disables some kinds of calls, so that one frequent failure does not hide the others. Not thread-safe.
 final class CallGenerator {
     private static final List<String> FORGED_TOKENS = List.of("forged", "forged.1", "forged.x", "a.b.c");
 
@@ -103,7 +102,8 @@ final class CallGenerator {
         }
     }
 
-    /// A read at a Go member involves no Cetera member, so reads enter at Cetera more often.
+    /// Picks the member that receives a request. Reads favor Cetera members, because a read on a Go member does not
+    /// exercise Cetera.
     private int entry(Request request) {
         List<Integer> members = values.percent(25) ? topology.running() : topology.runningVoters();
         List<Integer> cetera = members.stream()

@@ -7,8 +7,8 @@ sealed interface Caller {
     /// No token.
     record Anonymous() implements Caller {}
 
-    /// The last token that member `issuer` gave to the user, even if it has become stale. Without one, the user logs in
-    /// there first.
+    /// The last token that member `issuer` issued to the user, even if it is stale. If there is none, the user
+    /// first logs in on that member.
     record User(String name, int issuer) implements Caller {}
 
     /// A token that no member has issued.

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Sends requests to the members of one cluster. Requests and responses hold [Placeholders].
+/// Sends requests to the members of one cluster. Requests and responses contain [Placeholders].
 ///
 /// Confined to its [Deployment].
 final class Client implements AutoCloseable {
@@ -52,7 +52,7 @@ final class Client implements AutoCloseable {
     private final Supplier<Facts> facts;
     private final Map<Integer, RawConnection> connections = new HashMap<>();
 
-    /// Root's token for each member, apart from those of the script's callers.
+    /// Root's token for each member, kept separate from the tokens of the script's callers.
     private final Map<Integer, String> rootTokens = new HashMap<>();
 
     /// The members that have applied all entries so far.
@@ -72,7 +72,8 @@ final class Client implements AutoCloseable {
         return placeholders;
     }
 
-    /// Makes one attempt. The responses of a stream are merged into one; of Observe, only the first is read.
+    /// Makes one attempt. Streamed responses are merged into one, except that only the first response of Observe is
+    /// read.
     Outcome attempt(int member, @Nullable String token, Request request) {
         if (!request.rpc().isReadOnly()) {
             current.clear();
@@ -104,7 +105,7 @@ final class Client implements AutoCloseable {
         }
     }
 
-    /// Returns a definite outcome. Only a request that can be repeated is retried.
+    /// Returns a definite outcome. Only idempotent requests are retried.
     Outcome send(int member, @Nullable String token, Request request) {
         var last = new AtomicReference<Outcome>();
         processes.await(request.rpc().name(), () -> {
@@ -144,7 +145,7 @@ final class Client implements AutoCloseable {
         return outcome;
     }
 
-    /// Null if authentication is disabled.
+    /// Returns root's token for `member`, or null if authentication is disabled.
     @Nullable
     String rootToken(int member) {
         if (!facts.get().authEnabled()) {

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// One real cluster. It carries out the life-cycle steps, each after [Topology] has applied it, and then waits until
-/// the cluster is as predicted.
+/// One real cluster. It performs each life-cycle step after [Topology] has applied it, then waits until the cluster
+/// reaches the predicted state.
 ///
 /// Used by one thread at a time.
 final class Deployment implements AutoCloseable {
@@ -35,7 +35,7 @@ final class Deployment implements AutoCloseable {
     private final Workloads workloads;
     private final OfflineTools tools;
 
-    /// `--initial-cluster` of the founders.
+    /// The `--initial-cluster` value of the initial members.
     private final String founders;
 
     private boolean downgradeEnabled;
@@ -63,7 +63,7 @@ final class Deployment implements AutoCloseable {
         return processes;
     }
 
-    /// Returns what the step reports, which must be the same in both clusters.
+    /// Performs a step and returns its output, which must be the same in both clusters.
     String perform(Step step) throws IOException, InterruptedException {
         String report = "";
         if (step instanceof Launch launch) {
@@ -98,7 +98,8 @@ final class Deployment implements AutoCloseable {
                 }
             }
             case FORCE_NEW_CLUSTER -> {
-                // etcd drops the entries beyond the commit index in its WAL, which only a clean stop makes current.
+                // etcd drops WAL entries beyond the persisted commit index, which is up to date only after a clean
+                // shutdown.
                 int survivor = members.iterator().next();
                 processes.terminate(survivor);
                 killAll();
@@ -208,7 +209,8 @@ final class Deployment implements AutoCloseable {
         return Normalizer.normalize(request.message(), outcome).toString();
     }
 
-    /// A Cetera member holds a restored cluster at the version of its backup until it is asked to upgrade.
+    /// Upgrades a restored cluster, because a Cetera member keeps it at the backup's version until an upgrade is
+    /// requested.
     private void raiseRestoredVersion() {
         topology.running().forEach(client::catchUp);
         for (int member : topology.running()) {
@@ -258,7 +260,8 @@ final class Deployment implements AutoCloseable {
         }
     }
 
-    /// In the all-Go cluster, the counterparts of Cetera members follow a new cluster version by a restart.
+    /// Restarts the Go counterparts of Cetera members in the all-Go cluster, so that they run the release of the
+    /// new cluster version.
     private void restartOutdatedMembers() throws IOException, InterruptedException {
         for (int member : topology.running()) {
             if (!server(member).equals(processes.server(member))) {
@@ -270,7 +273,7 @@ final class Deployment implements AutoCloseable {
         }
     }
 
-    /// Waits until all running members serve and are current, with the predicted cluster version and leader.
+    /// Waits until all running members are serving and caught up, with the predicted cluster version and leader.
     void settle() {
         if (!topology.hasQuorum()) {
             return;
@@ -289,7 +292,7 @@ final class Deployment implements AutoCloseable {
         restoreLeader();
     }
 
-    /// This also makes the IDs of all members known.
+    /// Waits until every running member has published its client URLs. Listing the members also records their IDs.
     private void awaitPublished() {
         processes.await("member list", () -> {
             Outcome list = client.sendAsRoot(topology.leader(), Request.empty("MemberList"));
@@ -302,7 +305,7 @@ final class Deployment implements AutoCloseable {
     }
 
     private void awaitEndOfDowngrade() {
-        // A validation is refused for this reason only while a downgrade is enabled.
+        // Validation fails with "in progress" only while a downgrade is enabled.
         Request validate = AdminRequests.downgrade(
                 DowngradeAction.VALIDATE, topology.version().previous().toString());
         processes.await("end of the downgrade", () -> {
@@ -312,7 +315,7 @@ final class Deployment implements AutoCloseable {
         downgradeEnabled = false;
     }
 
-    /// Moves the leadership to the predicted leader, after a step or an election that the machine's load has caused.
+    /// Transfers leadership to the predicted leader, after a step or after an election caused by machine load.
     void restoreLeader() {
         int target = topology.leader();
         processes.await("leader", () -> {

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab differential`. Confined to the main thread.
+/// The `bin/lab differential` command. Confined to the main thread.
 @Command(
         name = "differential",
         sortOptions = false,

@@ -11,11 +11,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/// What a replay must know of the replicated state in order to log in and to avoid etcd's own bugs.
+/// The parts of the replicated state that a replay tracks in order to log in and to avoid etcd's own bugs.
 record Facts(boolean authEnabled, Map<String, String> passwords, Map<String, Integer> grants, Set<AlarmType> alarms) {
     static final Facts INITIAL = new Facts(false, Map.of(), Map.of(), Set.of());
 
-    /// The facts after `request` has succeeded.
+    /// Returns the facts after `request` has succeeded.
     Facts after(Message request) {
         return switch (request) {
             case AuthEnableRequest _ -> new Facts(true, passwords, grants, alarms);
@@ -35,7 +35,7 @@ record Facts(boolean authEnabled, Map<String, String> passwords, Map<String, Int
         return passwords.getOrDefault(user, "");
     }
 
-    /// An upper bound of the number of a role's permissions.
+    /// Returns an upper bound on the number of a role's permissions.
     int grants(String role) {
         return grants.getOrDefault(role, 0);
     }

@@ -1,9 +1,9 @@
 package dev.cetera.lab.differential;
 
-/// Something that went wrong in a replay.
+/// A failure found in a replay.
 ///
-/// @param subject a short name of what differs, such as a method; with the kind, it identifies a failure while its
-///     script is shrunk
+/// @param subject a short name for what differs, such as a method; together with the kind, it identifies a failure
+///     while its script is shrunk
 record Finding(Kind kind, String subject, String details) {
     enum Kind {
         /// The clusters responded differently.
@@ -12,7 +12,7 @@ record Finding(Kind kind, String subject, String details) {
         STATE,
         /// A member exited or logged a panic, or a tool failed.
         CRASH,
-        /// A call had no definite result, or a condition did not come true in time. A busy machine can cause this.
+        /// A call had no definite result, or a wait timed out. A busy machine can cause this.
         TIMEOUT
     }
 

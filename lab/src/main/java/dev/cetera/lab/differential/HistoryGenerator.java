@@ -42,7 +42,8 @@ final class HistoryGenerator {
         return new HistoryGenerator(release, seed).generate();
     }
 
-    /// A quarter of the histories reach the release by an upgrade or a restore.
+    /// Picks the initial release. A quarter of the histories start older and reach the target release by an upgrade
+    /// or a restore.
     private Release olderOrSame() {
         if (release.equals(Release.V3_3) || values.percent(75)) {
             return release;
@@ -79,7 +80,7 @@ final class HistoryGenerator {
             work();
             return;
         }
-        // The third founder starts late or never, so the cluster version is provisional.
+        // The third initial member starts late or never, so the cluster version is provisional.
         boolean allGo = values.percent(55);
         add(new Launch(Mode.START, allGo ? Map.of(1, go(), 2, go()) : mixed(2, initial)));
         work();
@@ -140,7 +141,7 @@ final class HistoryGenerator {
         if (!learner && !add(new Operation(Action.ADD_VOTER, member, voter()))) {
             return;
         }
-        // Within the same second, the second request has the ID of the first.
+        // A repeated request within the same second yields the same member ID.
         add(calls.asRoot(AdminRequests.add(Placeholders.peerUrl(member), values.percent(25) == learner)));
         if (values.percent(35)) {
             takeOver();
@@ -237,7 +238,7 @@ final class HistoryGenerator {
         }
     }
 
-    /// Adds calls, half of the time under another leader.
+    /// Adds calls, half of the time after a leader change.
     private void work() {
         if (topology.hasQuorum()) {
             if (values.percent(50)) {
@@ -270,7 +271,7 @@ final class HistoryGenerator {
         return allowed;
     }
 
-    /// Programs for the members 1 to `count`, with at least one of each kind.
+    /// Returns programs for members 1 to `count`, with at least one Cetera and one Go member.
     private Map<Integer, Server> mixed(int count, Release goRelease) {
         var servers = new TreeMap<Integer, Server>();
         int cetera = values.below(count);

@@ -262,7 +262,7 @@ enum KnownDifference {
     private static final class Errors {
         static final String DENIED = "permission denied|user name is empty|" + Client.STALE_TOKEN;
 
-        /// The errors that etcd finds in a request before it looks at the token.
+        /// The validation errors that etcd returns before it checks the token.
         static final String INVALID = "is (not )?provided|duplicate key|too many operations|invalid sort option"
                 + "|key not found|larger than max|URLs are invalid|space exceeded|RangeStream does not support";
     }
@@ -275,7 +275,7 @@ enum KnownDifference {
         this.rules = List.of(rules);
     }
 
-    /// The first cell of the row in `docs/differences.md`.
+    /// Returns the first cell of the row in `docs/differences.md`.
     String documentedCase() {
         return documentedCase;
     }

@@ -64,7 +64,7 @@ final class KvRequests {
         return put.build();
     }
 
-    /// A put above the small quota, above the request size limit, or above gRPC's limit too.
+    /// Returns a put that exceeds the small quota, the request size limit, or gRPC's message limit as well.
     private PutRequest largePut() {
         int length = smallQuota && values.percent(75) ? 1_550_000 : values.oneOf(List.of(1_600_000, 2_200_000));
         ByteString value = Placeholders.largeValue(length);
@@ -120,7 +120,7 @@ final class KvRequests {
         return txn.build();
     }
 
-    /// A transaction at the limit of operations, or just above it.
+    /// Returns a transaction at or just above the operation limit.
     private TxnRequest longTxn() {
         var read = RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder().setKey(values.key()))

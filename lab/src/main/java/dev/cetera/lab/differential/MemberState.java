@@ -27,9 +27,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The replicated state of one member, as named items of text: what it serves from memory, and the rows of its backend.
+/// The replicated state of one member as named text items: what it serves from memory, and the rows of its backend.
 ///
-/// @param items such as `key /app/1` and `user alice`; the first word names the kind
+/// @param items the items by name, such as `key /app/1` or `user alice`; the first word is the kind
 /// @param complete false for a learner, which serves only its keys
 record MemberState(SortedMap<String, String> items, boolean complete) {
     private static final Request ALL_KEYS = new Request(
@@ -135,8 +135,8 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
         }
     }
 
-    /// Hashes are salted, so only their presence is compared. Logins compare the passwords. Absent options
-    /// mean the same as empty ones.
+    /// Formats a user row. Password hashes are salted, so only their presence is compared; logins verify the
+    /// passwords. Absent options equal empty ones.
     private static String user(ByteString row) throws InvalidProtocolBufferException {
         User user = User.parseFrom(row);
         ByteString hash = user.getPassword().isEmpty() ? ByteString.EMPTY : Values.bytes("hash");

@@ -38,7 +38,7 @@ final class Normalizer {
                         .setClusterId(presence(header.getClusterId()))
                         .setRaftTerm(presence(header.getRaftTerm()))
                         .build();
-            // A member knows the name of an unstarted founder only until it recovers from a snapshot.
+            // A member knows the name of an unstarted initial member only until it recovers from a snapshot.
             case Member member
             when member.getClientURLsCount() == 0 ->
                 member.toBuilder().clearName().build();

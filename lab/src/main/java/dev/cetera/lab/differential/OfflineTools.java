@@ -18,7 +18,7 @@ final class OfflineTools {
     private final Client client;
     private final Path backup;
 
-    /// Only the Snapshot call appends one.
+    /// Whether the backup ends with a checksum, which only the Snapshot RPC appends.
     private boolean backupHasChecksum;
 
     OfflineTools(Processes processes, Client client) {

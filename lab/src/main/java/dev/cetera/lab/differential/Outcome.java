@@ -30,7 +30,7 @@ record Outcome(@Nullable Message response, String error) {
         return !succeeded() && Pattern.compile(regex).matcher(error).find();
     }
 
-    /// Whether the call failed for a reason of timing or connectivity. A write may have taken effect.
+    /// Returns whether the call failed because of timing or connectivity, in which case a write may have taken effect.
     boolean isIndefinite() {
         return INDEFINITE.matcher(error).find();
     }

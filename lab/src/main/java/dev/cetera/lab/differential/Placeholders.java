@@ -57,7 +57,7 @@ final class Placeholders {
         numberByPeerUrl.put(peerUrl, (long) member);
     }
 
-    /// Returns the request for this cluster.
+    /// Replaces the placeholders in a request with this cluster's values.
     Message resolve(Message request) {
         return switch (request) {
             case MemberAddRequest add ->
@@ -85,7 +85,7 @@ final class Placeholders {
         };
     }
 
-    /// Returns a response with placeholders, and learns the IDs of the members that it lists.
+    /// Replaces this cluster's values in a response with placeholders, and records the IDs of the listed members.
     Message abstracted(Message response) {
         for (Member member : Messages.find(response, Member.class)) {
             Long number = member.getPeerURLsCount() == 1 ? numberByPeerUrl.get(member.getPeerURLs(0)) : null;
@@ -113,7 +113,7 @@ final class Placeholders {
         });
     }
 
-    /// The member's number, or `id` itself if no member has had it.
+    /// Returns the number of the member with this ID, or `id` itself if it is unknown.
     long number(long id) {
         return numbers.getOrDefault(id, id);
     }

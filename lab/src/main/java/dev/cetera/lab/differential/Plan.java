@@ -4,11 +4,12 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What the [KnownDifference]s say about one call.
+/// How the [KnownDifference]s apply to one call.
 ///
 /// @param skippedFor the reason not to send the call, if there is one
-/// @param harmful whether Go members must not get the call; if Cetera does not refuse it, what follows is its fault
-/// @param refusals the errors with which the mixed cluster alone may refuse the call
+/// @param harmful whether the call must not reach Go members; if Cetera admits it, the resulting failures count against
+///     Cetera
+/// @param refusals the errors with which only the mixed cluster may reject the call
 record Plan(@Nullable KnownDifference skippedFor, boolean harmful, Map<KnownDifference, String> refusals) {
     static Plan of(Situation situation) {
         var refusals = new EnumMap<KnownDifference, String>(KnownDifference.class);
@@ -38,7 +39,7 @@ record Plan(@Nullable KnownDifference skippedFor, boolean harmful, Map<KnownDiff
         return new Plan(null, harmful, refusals);
     }
 
-    /// Returns the difference that explains why the mixed cluster has refused the call, if any.
+    /// Returns the difference that explains why the mixed cluster rejected the call, if any.
     @Nullable
     KnownDifference explainRefusal(Outcome mixed) {
         return refusals.entrySet().stream()

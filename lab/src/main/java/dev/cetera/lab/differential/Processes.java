@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Starts and stops the processes of one cluster, and detects their crashes. Confined to its [Deployment].
 final class Processes implements AutoCloseable {
-    /// A wait that takes longer is a hang, even on a busy machine.
+    /// The timeout for every wait. Anything longer is a hang, even on a busy machine.
     private static final Duration PATIENCE = Duration.ofSeconds(45);
 
-    /// Polling takes processor time from the members that it waits for, so the interval grows.
+    /// The initial polling interval. It grows because polling takes CPU time from the members.
     private static final Duration FIRST_POLL = Duration.ofMillis(10);
 
     private static final Duration LONGEST_POLL = Duration.ofMillis(250);
 
-    /// A Go panic, or a log line at a level that ends the process, in both log formats.
+    /// Matches a Go panic, or a fatal log line in either log format.
     private static final Pattern PANIC = Pattern.compile(
             "(?m)^(?:panic: |fatal error: |\\{\"level\":\"(?:panic|fatal)\"|[-\\d]+ [:.\\d]+ C \\| |.*panic serving).*$");
 
@@ -64,7 +64,7 @@ final class Processes implements AutoCloseable {
         return Set.copyOf(running.keySet());
     }
 
-    /// Null if the member does not run.
+    /// Returns the server that the member is running, or null if it is stopped.
     @Nullable
     Server server(int number) {
         return running.get(number);
@@ -91,7 +91,7 @@ final class Processes implements AutoCloseable {
         member(number).kill();
     }
 
-    /// Accepts that a member exits by itself, as a removed one does.
+    /// Allows a member to exit by itself, as a removed member does.
     void expectExit(int number) {
         running.remove(number);
     }
@@ -114,7 +114,7 @@ final class Processes implements AutoCloseable {
         return Files.readString(output);
     }
 
-    /// Waits until `obstacle` returns null. Otherwise it describes why the wait goes on.
+    /// Polls `obstacle` until it returns null. A non-null result describes what is still pending.
     void await(String subject, Supplier<@Nullable String> obstacle) {
         long start = System.nanoTime();
         long pause = FIRST_POLL.toNanos();
@@ -128,6 +128,8 @@ final class Processes implements AutoCloseable {
         }
     }
 
+    /// Checks all running members for a crash.
+    ///
     /// @throws ReplayException if a member has exited or logged a panic
     void checkForCrash() {
         checkForExit();

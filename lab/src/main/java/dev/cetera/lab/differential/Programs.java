@@ -12,26 +12,26 @@ import java.util.Set;
 ///
 /// @param jwtKey a file with the secret that signs JWTs
 record Programs(Program cetera, Set<Option> options, Path jwtKey) {
-    /// Below the large values of [KvRequests], and far above what else a history stores.
+    /// Smaller than the large values of [KvRequests], and far larger than everything else that a history stores.
     private static final int SMALL_QUOTA = 1_500_000;
 
     private static final int SNAPSHOT_COUNT = 50;
 
-    /// The entries that etcd keeps behind a snapshot. Before 3.5 no flag changes the number.
+    /// The number of entries that etcd retains after a snapshot. It is not configurable before 3.5.
     private static final int DEFAULT_CATCH_UP_ENTRIES = 5000;
 
     private static final int CATCH_UP_ENTRIES = 20;
 
-    /// etcd 3.6 and later cut the log in memory at this interval.
+    /// etcd 3.6 and later compact the in-memory raft log at this interval.
     private static final int LOG_COMPACTION_INTERVAL = 100;
 
-    /// The number of entries after which a leader of this or a later release has dropped all earlier ones.
+    /// Returns the number of entries after which a leader of this or a later release has compacted all earlier ones.
     static int entriesToForceSnapshot(Release release) {
         int kept = release.since(Release.V3_5) ? CATCH_UP_ENTRIES : DEFAULT_CATCH_UP_ENTRIES;
         return kept + SNAPSHOT_COUNT + LOG_COMPACTION_INTERVAL;
     }
 
-    /// The program with the subcommands `snapshot` and `defrag` for the files of a release.
+    /// Returns the program whose `snapshot` and `defrag` subcommands handle the files of a release.
     static String offlineTool(Release release) {
         Path tool = release.since(Release.V3_5)
                 ? ReferencePrograms.path("etcdctl-3.7", "etcdutl")
@@ -39,6 +39,8 @@ record Programs(Program cetera, Set<Option> options, Path jwtKey) {
         return tool.toString();
     }
 
+    /// Returns the program and flags for a member.
+    ///
     /// @param release the release of a Go member, or the one that a Cetera member presents
     Program member(Server server, Release release) {
         // The strict check depends on how long members have been connected. Topology protects the quorum instead.

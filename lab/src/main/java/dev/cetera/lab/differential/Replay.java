@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs a script on a mixed cluster and an all-Go cluster in lockstep.
 ///
-/// The all-Go cluster is the oracle only while its own members agree and run. If they do not, the history has met a
-/// bug of etcd, and ends without a verdict. Confined to one thread; each step uses a second one for the mixed cluster.
+/// The all-Go cluster is a valid oracle only while its own members are running and agree. Otherwise the history has hit
+/// an etcd bug and ends without a verdict. Confined to one thread; each step uses a second thread for the mixed
+/// cluster.
 final class Replay {
     private static final int CALLS_BETWEEN_COMPARISONS = 60;
 
@@ -50,7 +51,8 @@ final class Replay {
         this.states = new StateComparison(topology, mixed, reference);
     }
 
-    /// Leaves the time of each step, and the members' logs and data, in `directory`, and no process running.
+    /// Runs the script and stops all processes. The step timestamps and the members' logs and data remain in
+    /// `directory`.
     static Report run(Script script, Program cetera, Path directory) throws IOException {
         Path jwtKey = Files.writeString(Files.createDirectories(directory).resolve("jwt.key"), "test-secret".repeat(4));
         var programs = new Programs(cetera, script.options(), jwtKey);
@@ -114,7 +116,7 @@ final class Replay {
             for (Deployment cluster : List.of(mixed, reference)) {
                 if ((stops || mode == Mode.FORCE_NEW_CLUSTER)
                         && topology.version().before(Release.V3_4)) {
-                    // etcd 3.3.15 applies auth entries again at a restart unless a change of keys has followed them.
+                    // etcd 3.3.15 reapplies auth entries on restart unless a key was written after them.
                     var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
                 }
                 topology.running().forEach(cluster.client()::catchUp);
@@ -138,7 +140,7 @@ final class Replay {
         lastAgreement = step;
     }
 
-    /// Decides which cluster is at fault. A crash is preferred to the timeouts that it causes.
+    /// Decides which cluster is at fault. A crash is reported in preference to the timeouts that it causes.
     private void diagnose(ReplayException failure) {
         ReplayException ofReference = failure.side() == Side.REFERENCE
                 ? Objects.requireNonNullElse(failureOf(reference.processes()::checkForCrash), failure)

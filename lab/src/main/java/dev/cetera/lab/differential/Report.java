@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The result of one [Replay], which fills it. Not thread-safe.
+/// The result of one [Replay], which populates it. Not thread-safe.
 final class Report {
+    /// A finding and its position in the script.
+    ///
     /// @param step the index of the step at which it was found
     record Entry(int step, Finding finding) {
         @Override
@@ -25,12 +27,12 @@ final class Report {
     private int lifeCycleSteps;
     private boolean harmfulCallAdmitted;
 
-    /// What went wrong in the mixed cluster, in the order of the steps.
+    /// Returns the mixed cluster's findings in step order.
     List<Entry> findings() {
         return List.copyOf(findings);
     }
 
-    /// What went wrong in the all-Go cluster, which ended the history.
+    /// Returns the failure of the all-Go cluster that ended the history, or null.
     @Nullable
     Entry referenceFailure() {
         return referenceFailure;
@@ -48,7 +50,7 @@ final class Report {
         return lifeCycleSteps;
     }
 
-    /// Whether the result may be due to the machine's load.
+    /// Returns whether the first failure is a timeout, which machine load may have caused.
     boolean timedOut() {
         Entry first = findings.isEmpty() ? referenceFailure : findings.getFirst();
         return first != null && first.finding().kind() == Finding.Kind.TIMEOUT;
@@ -71,8 +73,8 @@ final class Report {
         known.merge(difference, 1, Integer::sum);
     }
 
-    /// Notes that Cetera has admitted a call that can harm Go members. A failure of the all-Go cluster then does not
-    /// excuse the mixed one.
+    /// Records whether Cetera admitted a call that can harm Go members. If so, a failure of the all-Go cluster
+    /// counts as a finding against the mixed cluster.
     void setHarmfulCallAdmitted(boolean admitted) {
         harmfulCallAdmitted = admitted;
     }

@@ -80,7 +80,7 @@ record Rpc(MethodDescriptor<Message, Message> method) {
         return AuthGrpc.SERVICE_NAME.equals(method.getServiceName());
     }
 
-    /// Whether no request of this method changes replicated state.
+    /// Returns whether the method never changes replicated state.
     boolean isReadOnly() {
         return READ_ONLY.contains(name());
     }

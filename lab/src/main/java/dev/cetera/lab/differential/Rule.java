@@ -7,19 +7,19 @@ sealed interface Rule {
     /// The call is sent to neither cluster, because it would give them different states.
     record Skipped(Predicate<Situation> applies) implements Rule {}
 
-    /// The call would crash Go members or make members diverge, so it must not enter at one. It is sent where
-    /// `guarded` holds, and treated as [Refused] there.
+    /// The call would crash Go members or make members diverge, so a Go member must not receive it. It is sent only
+    /// if `guarded` holds, and is then treated as [Refused].
     record Harmful(Predicate<Situation> applies, Predicate<Situation> guarded, String error) implements Rule {
         Harmful(Predicate<Situation> applies, String error) {
             this(applies, Situation::entersAtCetera, error);
         }
     }
 
-    /// Cetera may refuse the call with an error that matches the regular expression. The all-Go cluster then does not
-    /// get the call, and the next comparison of states shows that it had no effect.
+    /// Cetera may reject the call with an error that matches the regular expression. The call is then not sent to
+    /// the all-Go cluster, and the next state comparison verifies that it had no effect.
     record Refused(Predicate<Situation> applies, String error) implements Rule {}
 
-    /// Both clusters get the call, and the outcomes may differ in this way.
+    /// The call is sent to both clusters, and the outcomes may differ as `tolerance` allows.
     record Answered(Tolerance tolerance) implements Rule {}
 
     interface Tolerance {

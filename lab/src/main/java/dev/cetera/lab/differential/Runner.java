@@ -10,18 +10,18 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 
-/// Replays histories, judges and prints their results, and shrinks those that fail. Not thread-safe.
+/// Replays histories, classifies and prints their results, and shrinks those that fail. Not thread-safe.
 final class Runner {
     enum Verdict {
         PASSED,
         FAILED,
         /// The all-Go cluster crashed or diverged.
         ETCD_BUG,
-        /// Every attempt timed out, but not the mixed cluster twice at the same step.
+        /// Every attempt timed out, but the mixed cluster never failed at the same step twice in a row.
         INCONCLUSIVE
     }
 
-    /// Only a history that timed out is repeated. Any other difference fails at once.
+    /// The maximum number of attempts for a history that times out. Any other difference fails immediately.
     private static final int ATTEMPTS = 3;
 
     private final Program cetera;
@@ -33,6 +33,8 @@ final class Runner {
     private long calls;
     private long lifeCycleSteps;
 
+    /// Creates a runner.
+    ///
     /// @param directory receives a subdirectory for each history that does not pass
     Runner(Program cetera, Path directory, Duration shrinkTime, PrintWriter out) {
         this.cetera = cetera;

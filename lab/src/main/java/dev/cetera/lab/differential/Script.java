@@ -3,9 +3,9 @@ package dev.cetera.lab.differential;
 import java.util.List;
 import java.util.Set;
 
-/// A history that can be replayed. [ScriptFormat] defines its text.
+/// A replayable history. [ScriptFormat] defines its text form.
 ///
-/// Every subsequence of its steps is a valid script too, because [Replay] skips a step that [Topology] does not allow.
+/// Every subsequence of its steps is also a valid script, because [Replay] skips steps that [Topology] does not allow.
 ///
 /// @param release the release with which the cluster is bootstrapped
 /// @param founders the number of initial members

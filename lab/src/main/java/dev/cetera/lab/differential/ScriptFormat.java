@@ -70,7 +70,9 @@ final class ScriptFormat {
         };
     }
 
-    /// @throws IllegalArgumentException with the number of the first line that is invalid
+    /// Parses a script.
+    ///
+    /// @throws IllegalArgumentException with the number of the first invalid line
     static Script parse(String text) {
         Script header = null;
         var steps = new ArrayList<Step>();

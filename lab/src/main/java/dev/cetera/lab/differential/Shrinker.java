@@ -56,7 +56,7 @@ final class Shrinker {
         }
     }
 
-    /// Works from the end, because later steps depend on earlier ones.
+    /// Tries to drop chunks of `size` steps, starting from the end because later steps depend on earlier ones.
     private void dropChunks(int size) {
         for (int end = best.steps().size();
                 end > 0;
@@ -78,7 +78,7 @@ final class Shrinker {
         }
     }
 
-    /// Returns the messages that lack one element of a list, at any depth.
+    /// Returns every variant of `message` with one element of a repeated field removed, at any depth.
     private static List<Message> simplifications(Message message) {
         var simpler = new ArrayList<Message>();
         message.getAllFields().forEach((field, value) -> {

@@ -14,9 +14,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// A call with all that decides whether a [KnownDifference] applies to it.
+/// A call and the context that determines whether a [KnownDifference] applies to it.
 ///
-/// @param readSucceeds tries a read-only transaction in the all-Go cluster, as the caller
+/// @param readSucceeds tries a read-only transaction in the all-Go cluster with the caller's credentials
 record Situation(
         Call call, Topology topology, Facts facts, Set<Script.Option> options, Predicate<TxnRequest> readSucceeds) {
     boolean is(String... methods) {
@@ -27,7 +27,7 @@ record Situation(
         return call.request();
     }
 
-    /// Whether the request, or a message in it, is of this type and meets the condition.
+    /// Returns whether the request, or a message nested in it, has this type and meets the condition.
     <T extends Message> boolean has(Class<T> type, Predicate<T> condition) {
         return Messages.find(request(), type).stream().anyMatch(condition);
     }
@@ -36,7 +36,7 @@ record Situation(
         return topology.server(call.member()).isCetera();
     }
 
-    /// Whether the member that the call enters at runs, or presents, a release before this one.
+    /// Returns whether the member that receives the call runs or presents a release older than `release`.
     boolean entryBefore(Release release) {
         return Objects.requireNonNull(topology.referenceServer(call.member()).go())
                 .before(release);
@@ -46,7 +46,7 @@ record Situation(
         return topology.referenceReleases().first().before(release);
     }
 
-    /// Whether some members run this release or a later one, and some an earlier one.
+    /// Returns whether some members run `release` or a later one while others run an earlier one.
     boolean spans(Release release) {
         return anyBefore(release) && topology.referenceReleases().last().since(release);
     }
@@ -55,7 +55,7 @@ record Situation(
         return entersAtCetera() && !entryBefore(presented) && entryBefore(presented.next());
     }
 
-    /// The password that the call sets; empty if it sets none.
+    /// Returns the password that the call sets, or an empty string if it sets none.
     String newPassword() {
         return switch (request()) {
             case AuthUserAddRequest add -> add.getPassword();
@@ -64,7 +64,7 @@ record Situation(
         };
     }
 
-    /// Whether authentication is enabled and the caller may lack a permission. Even root's JWT can be outdated.
+    /// Returns whether authentication is enabled and the call may be denied. Even root's JWT can be outdated.
     boolean mayBeDenied() {
         return facts.authEnabled()
                 && (options.contains(Script.Option.JWT) || !call.caller().isRoot());
@@ -78,7 +78,7 @@ record Situation(
         return has(RequestOp.class, RequestOp::hasRequestTxn);
     }
 
-    /// Whether this is a transaction that is proposed, and that has a top-level range which fails.
+    /// Returns whether this is a transaction that goes through Raft and has a failing top-level range.
     boolean proposesFailingRead() {
         if (!(request() instanceof TxnRequest txn) || !(isWritingTxn() || hasNestedTxn())) {
             return false;
@@ -91,7 +91,7 @@ record Situation(
         return reads.getSuccessCount() + reads.getFailureCount() > 0 && !readSucceeds.test(reads);
     }
 
-    /// Without their sort options, which can crash a member.
+    /// Returns the range operations without their sort options, which can crash a member.
     private static List<RequestOp> ranges(List<RequestOp> operations) {
         return operations.stream()
                 .filter(RequestOp::hasRequestRange)

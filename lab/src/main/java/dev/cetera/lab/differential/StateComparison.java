@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the thread of its [Replay].
 final class StateComparison {
-    /// Compaction and the removal of leases run in the background, so a difference counts only if it lasts.
+    /// The number of comparisons before a difference counts. Compaction and lease removal run in the background, so
+    /// a difference may be transient.
     private static final int ATTEMPTS = 8;
 
     private static final Duration PAUSE = Duration.ofMillis(300);
@@ -25,13 +26,17 @@ final class StateComparison {
         this.reference = reference;
     }
 
+    /// Checks the members of both clusters.
+    ///
     /// @throws ReplayException if a member differs or has crashed
     void checkBoth() {
         checkReference();
         check(mixed);
     }
 
-    /// @throws ReplayException if the members of the all-Go cluster differ among themselves, or one has crashed
+    /// Checks the members of the all-Go cluster.
+    ///
+    /// @throws ReplayException if they differ from each other, or one has crashed
     void checkReference() {
         check(reference);
     }

@@ -29,7 +29,7 @@ sealed interface Step {
     }
 
     enum Mode {
-        /// Bootstraps, joins, restarts or takes over, depending on the member's past.
+        /// Bootstraps, joins, restarts or takes over a data directory, depending on the member's state.
         START,
         /// Replaces the cluster with one that Go's tool restores from the last backup.
         RESTORE,
@@ -38,9 +38,9 @@ sealed interface Step {
     }
 
     enum Action {
-        /// SIGTERM.
+        /// Stops the member with SIGTERM.
         STOP,
-        /// SIGKILL.
+        /// Kills the member with SIGKILL.
         KILL,
         /// Makes the member the leader, now and after later elections.
         LEAD,
@@ -48,7 +48,7 @@ sealed interface Step {
         ADD_LEARNER,
         PROMOTE,
         REMOVE,
-        /// Writes so many entries that a member which is down needs a snapshot.
+        /// Writes enough entries that a stopped member needs a snapshot to catch up.
         FILL,
         /// Lets a lease with a key expire.
         EXPIRE,
@@ -58,7 +58,7 @@ sealed interface Step {
         DOWNGRADE,
         /// Saves a backup with the Snapshot call.
         BACKUP,
-        /// Takes the backend file of a stopped member as the backup.
+        /// Copies the backend file of a stopped member as the backup.
         COPY_BACKEND,
         /// Runs Go's offline defragmentation on a stopped member's directory.
         DEFRAG,

@@ -64,12 +64,12 @@ final class Topology {
         }
     }
 
-    /// The cluster version; while it is provisional, the release of the initial members.
+    /// Returns the cluster version or, while it is provisional, the release of the initial members.
     Release version() {
         return version;
     }
 
-    /// Whether the cluster version is 3.0, because the members have never all run at once.
+    /// Returns whether the cluster version is still 3.0 because the members have never all run at once.
     boolean isProvisional() {
         return provisional;
     }
@@ -119,17 +119,17 @@ final class Topology {
         return voters.contains(preferredLeader) ? preferredLeader : voters.getFirst();
     }
 
-    /// The program of a member that has started, in the mixed cluster.
+    /// Returns the program of a started member in the mixed cluster.
     Server server(int member) {
         return Objects.requireNonNull(slot(member).server);
     }
 
-    /// The program of a member that has started, in the all-Go cluster.
+    /// Returns the program of a started member in the all-Go cluster.
     Server referenceServer(int member) {
         return new Server(slot(member).reference);
     }
 
-    /// The releases that the Go members of the mixed cluster ran last.
+    /// Returns the releases that the mixed cluster's Go members last ran.
     SortedSet<Release> goReleases() {
         var releases = new TreeSet<Release>();
         for (Slot slot : members.values()) {
@@ -140,7 +140,7 @@ final class Topology {
         return releases;
     }
 
-    /// The releases of the members of the all-Go cluster.
+    /// Returns the releases of the all-Go cluster's members.
     SortedSet<Release> referenceReleases() {
         var releases = new TreeSet<Release>();
         members.values().forEach(slot -> releases.add(slot.reference));
@@ -160,7 +160,8 @@ final class Topology {
         };
     }
 
-    /// Only an [Operation] may change members, leader or version. A call must be refused, or change nothing.
+    /// Returns whether a call will be rejected or leave the topology unchanged. Only an [Operation] may change the
+    /// membership, leader or version.
     private boolean keepsTopology(Call call) {
         return switch (call.request()) {
             case MemberAddRequest add ->
@@ -219,7 +220,8 @@ final class Topology {
         }
         Release release = server.go();
         if (release == null) {
-            // Nothing in a directory names the release while the version is provisional; only a Go member can.
+            // While the version is provisional, a data directory does not record the release, so Cetera must learn it
+            // from a Go member.
             return !provisional
                     || (slot.server == null && slot.founder)
                     || !select(other -> other.running && !Server.CETERA.equals(other.server))

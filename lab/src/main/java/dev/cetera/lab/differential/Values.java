@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 
-/// Random field values, from small sets so that requests collide, with the extreme ones among them. Not thread-safe.
+/// Generates random field values, including extreme ones, from small sets so that requests collide. Not thread-safe.
 final class Values {
     static final ByteString ALL = bytes("\0");
 
@@ -26,7 +26,7 @@ final class Values {
         this.random = random;
     }
 
-    /// One byte for each character.
+    /// Encodes each character as one byte.
     static ByteString bytes(String text) {
         return ByteString.copyFrom(text, StandardCharsets.ISO_8859_1);
     }
@@ -44,7 +44,7 @@ final class Values {
         return random.nextInt(bound);
     }
 
-    /// From `least` to `most`, both included.
+    /// Returns a number from `least` to `most`, inclusive.
     int between(int least, int most) {
         return least + random.nextInt(most - least + 1);
     }
@@ -57,7 +57,8 @@ final class Values {
         return bytes(oneOf(percent(8) ? ODD_KEYS : KEYS));
     }
 
-    /// A single key, a prefix, an open range, or two keys in any order, which may give an empty or inverted range.
+    /// Returns a single key, a prefix, an open range, or two keys in any order, which may form an empty or inverted
+    /// range.
     Range range() {
         return switch (below(10)) {
             case 0, 1, 2, 3 -> new Range(key(), ByteString.EMPTY);
@@ -79,12 +80,12 @@ final class Values {
         return percent(12) ? extreme() : below(4);
     }
 
-    /// Notes a request that may have raised the revision.
+    /// Records a request that may have increased the revision.
     void countWrite() {
         revision += percent(50) ? 1 : 0;
     }
 
-    /// Mostly a past revision; also a future or an impossible one.
+    /// Returns a revision, usually a past one but sometimes a future or invalid one.
     long revision() {
         return percent(12) ? extreme() : below(revision + 3);
     }
@@ -93,7 +94,7 @@ final class Values {
         return percent(8) ? extreme() : between(1, 4);
     }
 
-    /// A value of an enum with `count` constants, or rarely a number outside of it.
+    /// Returns the number of one of `count` enum constants or, rarely, an out-of-range number.
     int constant(int count) {
         return percent(2) ? oneOf(List.of(count, 99, -1)) : below(count);
     }

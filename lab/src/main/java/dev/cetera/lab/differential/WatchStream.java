@@ -63,13 +63,13 @@ final class WatchStream implements AutoCloseable {
         }
     }
 
-    /// The response to the create request; null until it has arrived.
+    /// Returns the response to the create request, or null if it has not arrived.
     @Nullable
     Outcome first() {
         return first.get();
     }
 
-    /// All that followed the first response.
+    /// Returns everything received after the first response.
     List<String> received() {
         return List.copyOf(received);
     }
@@ -82,7 +82,7 @@ final class WatchStream implements AutoCloseable {
         return Objects.requireNonNull(first.get()).as(WatchResponse.class);
     }
 
-    /// Asks the member to cancel the watcher that the first response has created.
+    /// Sends a request to cancel the stream's watcher.
     void cancelWatcher() {
         long id = creation().getWatchId();
         requests.onNext(WatchRequest.newBuilder()
@@ -90,7 +90,7 @@ final class WatchStream implements AutoCloseable {
                 .build());
     }
 
-    /// The first response that has cancelled the watcher; empty until it has arrived.
+    /// Returns the first cancellation response, or an empty list if none has arrived.
     List<String> cancellation() {
         String text = cancellation.get();
         return text == null ? List.of() : List.of(text);

@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 ///
 /// Confined to the thread of its [Replay].
 final class Watches {
-    /// etcd delivers past events at an interval of 100 ms. Until then, two streams are equal because both are empty.
+    /// The minimum time that a watch stays open. etcd syncs past events every 100 ms, and until then both streams
+    /// are trivially equal.
     private static final Duration MINIMUM_AGE = Duration.ofMillis(150);
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -27,7 +28,7 @@ final class Watches {
         lastOpened = System.nanoTime();
     }
 
-    /// Waits until both streams of each watch have received the same, cancels them, and returns the differences.
+    /// Waits until both streams of each watch have received the same events, cancels them, and returns the differences.
     List<Finding> compareAndClose() {
         var findings = new ArrayList<Finding>();
         if (!open.isEmpty()) {
@@ -49,7 +50,8 @@ final class Watches {
         return findings;
     }
 
-    /// A watch from a compacted revision is cancelled by its member, which can overtake the request.
+    /// Returns whether both streams respond identically to a cancel request. Watches from a past revision are
+    /// skipped, because the server cancels them if the revision is compacted, which races with the request.
     private static boolean cancelAlike(WatchStream mixed, WatchStream reference) {
         if (mixed.startsInThePast()) {
             return true;

@@ -18,7 +18,7 @@ final class Workloads {
     private static final int IN_FLIGHT = 200;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-    /// Outside of the IDs that [Values] chooses.
+    /// A lease ID that [Values] never generates.
     private static final long EXPIRING_LEASE = 77;
 
     private static final long SHORT_TTL = 3;
@@ -59,7 +59,8 @@ final class Workloads {
         var _ = client.sendAsRoot(member, request);
     }
 
-    /// Attaches a key to a short lease, and waits until the leader has revoked it. An alarm would refuse both.
+    /// Attaches a key to a short lease and waits until the leader revokes it. Does nothing during an alarm, which
+    /// would reject both requests.
     void expireLease(int member) {
         if (!facts.get().alarms().isEmpty()) {
             return;

@@ -33,17 +33,18 @@ import org.jspecify.annotations.Nullable;
 final class Mutant {
     private static final String OURS = "dev.cetera.";
 
-    /// Generated code, which is the same for all, and most of the bytes.
+    /// The package of the generated code, which is most of the bytecode and is shared by all mutants.
     private static final String SHARED = "dev.cetera.api.";
 
-    /// Nobody reads the histories that fail, so they need not be made small, which takes longer than all else.
+    /// Disables the shrinking of failing histories. They are never read here, and shrinking would dominate the run
+    /// time.
     private static final Mutation.Edit HISTORIES_STAY_LARGE = new Mutation.Edit(
             "lab/src/main/java/dev/cetera/lab/check/HistoryShrinker.java",
             "    private int tries = MAX_TRIES;\n",
             "    private int tries = 0;\n");
 
-    /// Of the seeds of a single member, every so many are run with clients, too: a member alone on its disk takes
-    /// no time, and knows no reads.
+    /// For a single member, every nth seed also runs the cluster simulation with clients. The disk-only simulation
+    /// is fast but performs no reads.
     private static final int WITH_CLIENTS = 5;
 
     /// Reused, because indexing the class path takes longer than compiling a mutation. One thread uses each at a time.
@@ -55,18 +56,18 @@ final class Mutant {
         classes = new Classes(changed);
     }
 
-    /// Makes the edits, in memory.
+    /// Applies and compiles the edits in memory.
     ///
-    /// @throws MutationException when they don't fit the source or can't be compiled
+    /// @throws MutationException if the edits do not apply or do not compile
     static Mutant of(List<Mutation.Edit> edits) {
         var all = new ArrayList<>(edits);
         all.add(HISTORIES_STAY_LARGE);
         return new Mutant(compile(edited(all)));
     }
 
-    /// What the edited files contain then.
+    /// Returns the contents of the edited files, by path.
     ///
-    /// @throws MutationException when the edits don't fit
+    /// @throws MutationException if the edits do not apply
     static Map<String, String> edited(List<Mutation.Edit> edits) {
         var sources = new LinkedHashMap<String, String>();
         for (var edit : edits) {
@@ -83,7 +84,7 @@ final class Mutant {
         }
     }
 
-    /// The repository's folder: what is changed here is the source, so it has to be there.
+    /// Returns the repository root, which must exist because mutations edit the source files.
     private static Path root() {
         Path folder;
         try {
@@ -102,12 +103,12 @@ final class Mutant {
         throw new MutationException("the product's source is not found above " + folder);
     }
 
-    // ---- what it can do ----
+    // Simulation
 
-    /// Runs the simulation of that many members; a single one is tried on its disk alone, with a file alone after
-    /// it, and now and then as a cluster.
+    /// Simulates a cluster of the given size. A single member runs the disk simulation, then the file simulation
+    /// and, for some seeds, the cluster simulation.
     ///
-    /// @throws AssertionError when a promise is seen to be broken
+    /// @throws AssertionError if an invariant is violated
     void simulate(long seed, int members) {
         try {
             if (members == 1) {
@@ -132,9 +133,9 @@ final class Mutant {
                 .findStatic(type, "run", MethodType.methodType(method.getReturnType(), parameters));
     }
 
-    // ---- classes ----
+    // Class loading
 
-    /// Defines our classes itself, the changed ones in place of the real ones; all else comes from the parent.
+    /// Defines Cetera's classes itself, substituting the mutated ones, and delegates all other classes to its parent.
     private static final class Classes extends ClassLoader {
         static {
             registerAsParallelCapable();
@@ -174,7 +175,7 @@ final class Mutant {
         }
     }
 
-    // ---- the compiler ----
+    // Compilation
 
     private static Map<String, byte[]> compile(Map<String, String> sources) {
         var compiler = ToolProvider.getSystemJavaCompiler();

@@ -3,30 +3,30 @@ package dev.cetera.lab.mutation;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// One way in which the product could be wrong, and who must notice it.
+/// A deliberate bug in the product, and the check that must detect it.
 ///
-/// @param name      unique, in words joined by hyphens
-/// @param area      of the product: the file it is written down in
-/// @param story     what goes wrong, and where it did so in etcd, if anywhere
-/// @param members   of the simulated cluster; with one it is the simulation of a single member
-/// @param seeds     within which it must be noticed, at most
-/// @param noticedBy found in the complaint of whoever must notice it
-/// @param edits     of the product's source
+/// @param name a unique, hyphenated name
+/// @param area the area of the product, which names the file that defines the mutation
+/// @param story a description of the bug, and of its occurrence in etcd, if any
+/// @param members the size of the simulated cluster; 1 selects the single-member simulation
+/// @param seeds the maximum number of seeds within which it must be detected
+/// @param noticedBy the pattern that the failure message must contain
+/// @param edits the edits to the product's source
 public record Mutation(
         String name, String area, String story, int members, int seeds, Pattern noticedBy, List<Edit> edits) {
     public Mutation {
         edits = List.copyOf(edits);
     }
 
-    /// A place of the source.
+    /// A replacement of lines in a source file.
     ///
-    /// @param file   its path in the repository
-    /// @param before lines that stand in it exactly once
-    /// @param after  lines to stand there instead
+    /// @param file the file's path in the repository
+    /// @param before the lines to replace, which must occur exactly once
+    /// @param after the replacement lines
     public record Edit(String file, String before, String after) {
-        /// Makes the edit.
+        /// Applies the edit to `source`.
         ///
-        /// @throws MutationException when the lines are not there, or not once
+        /// @throws MutationException if the lines do not occur exactly once
         String applyTo(String source) {
             int at = source.indexOf(before);
             if (at < 0) {

@@ -1,6 +1,6 @@
 package dev.cetera.lab.mutation;
 
-/// A mutation can't be carried out: it does not fit the source, or what it makes of it can't be compiled.
+/// Thrown when a mutation does not apply to the source or the result does not compile.
 public final class MutationException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -9,20 +9,20 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// All mutations, read from the diffs in this package's resources. There,
+/// Loads the mutations from the diffs in this package's resources. Each mutation has this format:
 ///
 ///     # name-of-the-mutation
-///     What goes wrong, in as many lines as it takes.
+///     A description of the bug, on any number of lines.
 ///     members 3, seeds 40, noticed by: a regular expression
 ///     --- path/of/the/File.java
-///      a line that stays
-///     -a line that goes
-///     +a line that comes instead
+///      a context line
+///     -a removed line
+///     +an added line
 ///
-/// is a mutation; a line `@@` begins another place of the same file, `---` another file. Blank lines mean
-/// nothing (an empty line of a source is a single space).
+/// A line `@@` starts another hunk in the same file, and `---` starts another file. Blank lines are ignored, so an
+/// empty source line is written as a single space.
 public final class Mutations {
-    /// What once was wrong with etcd.
+    /// The area of the mutations that reproduce past etcd bugs.
     public static final String HISTORIC = "historic";
 
     private static final List<String> AREAS =
@@ -34,12 +34,12 @@ public final class Mutations {
 
     private Mutations() {}
 
-    /// All there are, the historic ones first.
+    /// Returns all mutations, starting with the historic ones.
     public static List<Mutation> all() {
         return AREAS.stream().flatMap(area -> in(area).stream()).toList();
     }
 
-    /// Those of one area.
+    /// Returns the mutations of one area.
     public static List<Mutation> in(String area) {
         var name = area + SUFFIX;
         try (var in = Mutations.class.getResourceAsStream(name)) {
@@ -49,7 +49,9 @@ public final class Mutations {
         }
     }
 
-    /// @throws MutationException saying in which line the text is not as above
+    /// Parses the mutations of one area.
+    ///
+    /// @throws MutationException with the line number, if the text is malformed
     static List<Mutation> parse(String area, String text) {
         return new Parser(area).parse(text);
     }
@@ -59,7 +61,7 @@ public final class Mutations {
         private final List<Mutation> mutations = new ArrayList<>();
         private int line;
 
-        // ---- of the mutation that is being read ----
+        // Current mutation
         private @Nullable String name;
         private final List<String> story = new ArrayList<>();
         private int members;
@@ -67,7 +69,7 @@ public final class Mutations {
         private @Nullable Pattern noticedBy;
         private final List<Mutation.Edit> edits = new ArrayList<>();
 
-        // ---- of the edit that is being read ----
+        // Current edit
         private @Nullable String source;
         private final StringBuilder before = new StringBuilder();
         private final StringBuilder after = new StringBuilder();

@@ -10,7 +10,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `bin/lab mutations`.
+/// The `bin/lab mutations` command.
 @Command(
         name = "mutations",
         description = "Applies deliberate bugs to the product, one at a time, and checks that the simulation"
@@ -63,7 +63,7 @@ public final class MutationsCommand implements Callable<Integer> {
     private int tryAll(List<Mutation> chosen) throws InterruptedException {
         System.out.printf(ROW, "mutation", "seeds", "time", "noticed by");
         var wrong = new ArrayList<String>();
-        // Only with the whole list: it takes a while, and says nothing of one mutation.
+        // The unmutated baseline runs only with the full list, because it is slow and irrelevant to a single mutation.
         for (int members : only == null ? new int[] {1, 3} : new int[0]) {
             var name = "none, with " + members + (members == 1 ? " member" : " members");
             if (show(name, () -> Trial.unchanged(members, SEEDS_OF_THE_SOUND_ONE))) {
@@ -85,9 +85,9 @@ public final class MutationsCommand implements Callable<Integer> {
         Trial.Result run() throws InterruptedException;
     }
 
-    /// Prints one row: the name before the work, the rest after it.
+    /// Prints one row: the name before the trial runs, and the result afterward.
     ///
-    /// @return whether it was noticed
+    /// @return whether the trial detected the expected failure
     private static boolean show(String name, Work work) throws InterruptedException {
         System.out.printf(NAME, name);
         System.out.flush();

@@ -9,30 +9,30 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the simulation on a broken product, seed after seed, on all processors, until it is noticed. Guarded
-/// by its own lock.
+/// Runs the simulation on a mutant with successive seeds, on all processors, until the mutation is detected. Guarded by
+/// its own monitor.
 public final class Trial {
-    /// What came of it.
+    /// The result of a trial.
     ///
-    /// @param seed      the first one with the complaint that was to come, -1 for none
-    /// @param complaint of that seed, or the first other one, if there was any
-    /// @param others    seeds that made another complaint
-    /// @param nanos     that it took
+    /// @param seed the first seed that produced the expected failure, or -1 if none did
+    /// @param complaint the failure message of that seed, or else the first other failure message, if any
+    /// @param others the number of other seeds that failed
+    /// @param nanos the elapsed time
     public record Result(long seed, @Nullable String complaint, int others, long nanos) {
         public boolean isNoticed() {
             return seed >= 0;
         }
     }
 
-    /// Of a thread's own time: no seed of the sound product takes a tenth of it.
+    /// The CPU time limit per seed. Without a mutation, no seed takes a tenth of it.
     private static final long SEED_NANOS = 60_000_000_000L;
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /// A seed under way.
+    /// A seed in progress.
     ///
-    /// @param cpuNanos that its thread had used when it began
-    /// @param began    in real time, which is what passes for a thread that waits
+    /// @param cpuNanos the thread's CPU time when the seed started
+    /// @param began the wall-clock start time, used to detect a blocked thread
     private record Running(Thread thread, long cpuNanos, long began) {
         static Running here() {
             return new Running(Thread.currentThread(), THREADS.getCurrentThreadCpuTime(), System.nanoTime());
@@ -68,15 +68,15 @@ public final class Trial {
         this.noticedBy = noticedBy;
     }
 
-    /// Tries a mutation.
+    /// Runs a trial of a mutation.
     ///
-    /// @param seeds at most
-    /// @throws MutationException when it can't be carried out
+    /// @param seeds the maximum number of seeds
+    /// @throws MutationException if the mutation does not apply or compile
     public static Result of(Mutation mutation, int seeds) throws InterruptedException {
         return run(mutation.edits(), mutation.members(), seeds, mutation.noticedBy());
     }
 
-    /// Tries the product as it is: nothing is to be noticed.
+    /// Runs a trial of the unmutated product, in which no seed should fail.
     public static Result unchanged(int members, int seeds) throws InterruptedException {
         return run(List.of(), members, seeds, Pattern.compile(""));
     }
@@ -111,16 +111,16 @@ public final class Trial {
             product.simulate(seed, members);
             return null;
         } catch (AssertionError noticed) {
-            // Without the replay instructions and the trace around it.
+            // The cause omits the replay instructions and the trace.
             var cause = noticed.getCause();
             return String.valueOf(cause == null ? noticed : cause);
         } catch (RuntimeException | Error broken) {
-            // Members so broken that clients or checkers can't make sense of them.
+            // The members are so broken that the clients or checkers themselves fail.
             return String.valueOf(broken);
         }
     }
 
-    /// False when the seed was given up before.
+    /// Records the result of a seed. Returns false if the seed was already abandoned.
     private synchronized boolean end(int seed, @Nullable String complaint) {
         if (running.remove(seed) == null) {
             return false;
@@ -135,13 +135,14 @@ public final class Trial {
         return true;
     }
 
-    /// Lower seeds than the one that noticed go on to their end, so that the result is the same each time.
+    /// Waits for the trial to finish. Seeds below the detecting one run to completion, so that the result is
+    /// deterministic.
     private synchronized void await() throws InterruptedException {
         while (next < Math.min(seeds, first) || !running.isEmpty()) {
             wait(1_000);
             for (var each : Map.copyOf(running).entrySet()) {
                 if (each.getValue().isOverdue()) {
-                    // Nothing stops a thread; it goes when the program ends. Another one takes its place.
+                    // A thread cannot be stopped, so abandon it until the JVM exits and start a replacement.
                     end(each.getKey(), "seed " + each.getKey() + " does not end");
                     startWorker();
                 }
