@@ -74,7 +74,7 @@ public final class CommandLine {
                 + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n" + Product.versionLine() + "\n";
     }
 
-    /// `linux/amd64` and the like.
+    /// Returns the platform in Go's notation, such as `linux/amd64`.
     public static String platform() {
         var system = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
         var machine = System.getProperty("os.arch", "");

@@ -234,7 +234,7 @@ public record Config(
         /// No TLS.
         public static final Tls NONE = new Tls("", "", "", "", "", false, false);
 
-        /// Whether there is neither a certificate nor a key.
+        /// Returns whether neither a certificate nor a key is set.
         public boolean isEmpty() {
             return certificate.isEmpty() && key.isEmpty();
         }

@@ -25,9 +25,9 @@ final class ConfigFile {
     /// The file is well-formed, but one of its values is a fatal error.
     static final class BadValue extends Exception {
         private static final long serialVersionUID = 1;
-        /// The package that the line is from.
+        /// The etcd package name to log under.
         final String source;
-        /// Whether etcd panics over it.
+        /// Whether etcd panics on this error.
         final boolean panics;
 
         BadValue(String source, String message, boolean panics) {
@@ -53,7 +53,7 @@ final class ConfigFile {
             "peer-transport-security", tlsSection("peer-", "peer-"),
             "socket-options", section("transport.SocketOpts", "socket-", Map.of(), "reuse-address", "reuse-port"),
             "discovery-config", discoverySection());
-    /// Read in a second pass by another part of etcd, which takes any scalar for a string.
+    /// The proxy keys, which etcd decodes in a second pass that accepts any scalar as a string.
     private static final Set<String> PROXY = Set.of(
             "proxy",
             "discovery-fallback",
@@ -136,8 +136,8 @@ final class ConfigFile {
         return section("v3discovery.DiscoveryConfig", prefix, Map.of("client", client), "token");
     }
 
-    /// Whether the first line that is neither blank, a comment nor a `[section]` assigns a variable, as in the files
-    /// that packages install for systemd.
+    /// Returns whether the first line that is not blank, a comment or a `[section]` assigns a variable, as in the
+    /// environment files that packages install for systemd.
     static boolean isEnvironmentFile(String text) {
         return text.lines()
                 .map(String::strip)
@@ -164,7 +164,7 @@ final class ConfigFile {
         }
         var texts = new TreeMap<String, String>();
         var proxy = new TreeMap<String, String>();
-        // Go's decoder meets the keys in order.
+        // Go's decoder visits the keys in sorted order.
         for (var entry : new TreeMap<>(all).entrySet()) {
             var key = entry.getKey().toLowerCase(Locale.ROOT);
             var section = SECTIONS.get(key);
@@ -220,7 +220,7 @@ final class ConfigFile {
         }
     }
 
-    /// A value as the flag takes it.
+    /// Converts a value to the flag's text syntax.
     private static String text(FlagSpec spec, String outer, String key, Value value) throws BadFile {
         var where = "struct field " + outer + "." + key + " of type ";
         boolean proxy = outer.equals(PROXY_OUTER);
@@ -232,7 +232,7 @@ final class ConfigFile {
         }
         return switch (spec.kind()) {
             case STRING, URLS, CHOICE, GATES, RETIRED -> string(value, where, proxy);
-            // A key that only Cetera has at the top level also takes the flag's syntax.
+            // Top-level keys that exist only in Cetera also accept the flag's comma-separated syntax.
             case LIST ->
                 key.contains("cert-allowed-") && value instanceof Value.Text(var text) ? text : list(value, where);
             case BOOL -> {
@@ -255,7 +255,8 @@ final class ConfigFile {
         };
     }
 
-    /// Adds the number to write to etcd's error. Accepting the unit would give a file that etcd refuses at a rollback.
+    /// Rejects a duration with a unit, appending the equivalent plain number to etcd's error. Accepting the unit
+    /// would allow files that etcd rejects after a rollback.
     private static void refuseUnit(Value value, String where, TimeUnit unit) throws BadFile {
         if (!(value instanceof Value.Text(var text))) {
             return;
@@ -277,7 +278,7 @@ final class ConfigFile {
         for (var item : items) {
             var element = string(item, where, false);
             if (element.contains(",") && where.contains(".allowed-")) {
-                // Split at its comma, the name would allow two other names.
+                // Lists are joined with commas, so this name would be read as two allowed names.
                 throw new BadFile("the allowed name " + GoStrconv.quote(element) + " contains a comma, expected none");
             }
             elements.add(element);
@@ -331,9 +332,10 @@ final class ConfigFile {
                 "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal " + what + " into Go " + where);
     }
 
-    // ---- what the types do not say ----
+    // Validation beyond types
 
-    /// In the order in which etcd looks at them, and with the name that it has for one of them.
+    /// Validates the URL lists in etcd's order. Like etcd, the error for `advertise-client-urls` names
+    /// `advertise-peer-urls`.
     private void setUrls(Map<String, String> texts) throws BadValue {
         for (var name : List.of(
                 "listen-peer-urls",

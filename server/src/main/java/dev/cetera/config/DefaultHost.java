@@ -68,7 +68,7 @@ final class DefaultHost {
             var local = socket.getLocalAddress();
             return local.isAnyLocalAddress() ? null : local.getHostAddress();
         } catch (IOException | java.io.UncheckedIOException noRoute) {
-            return null; // the defaults then stay as they are, as etcd leaves them
+            return null; // keep the defaults, as etcd does
         }
     }
 }

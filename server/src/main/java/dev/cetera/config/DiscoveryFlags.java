@@ -9,7 +9,7 @@ import static dev.cetera.config.FlagSpec.flag;
 
 import java.util.List;
 
-/// The rows of [ServerFlags] for the kinds of discovery that came after etcd 3.3. Stateless.
+/// The [ServerFlags] entries for the discovery options added after etcd 3.3. Stateless.
 final class DiscoveryFlags {
     private DiscoveryFlags() {}
 

@@ -79,7 +79,7 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
         return new FeatureGate(name, false, "experimental-" + oldFlag, Support.SETTING, help);
     }
 
-    /// The rows of `--feature-gates` and of the flags that gates replace.
+    /// Returns the specs of `--feature-gates` and of the flags that gates replace.
     static List<FlagSpec> flags() {
         var flags = new ArrayList<FlagSpec>();
         flags.add(FlagSpec.flag(
@@ -137,7 +137,7 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
         return Map.copyOf(gates);
     }
 
-    /// Rejects conflicting gates and flags, and notes the gates that are ignored.
+    /// Rejects conflicting gates and flags, and adds a warning for each ignored gate.
     static void check(Flags flags, List<Note> notes) throws ConflictException {
         var settings = Settings.of(flags);
         for (var gate : ALL) {

@@ -131,8 +131,8 @@ final class FlagReader {
         return flags;
     }
 
-    /// The release that the argument or its variable names. An invalid variable counts as absent, because `--version`
-    /// succeeds in any environment.
+    /// Returns the release set by the argument or its environment variable. An invalid variable is ignored, because
+    /// `--version` must succeed in any environment.
     private String requestedRelease(Map<String, String> environment) {
         var spec = flags.spec("initial-cluster-release");
         var name = flags.isSet(spec.name()) ? flags.text(spec.name()) : environment.getOrDefault(spec.variable(), "");
@@ -140,12 +140,12 @@ final class FlagReader {
         return Objects.requireNonNullElse(Releases.named(name), fallback).text();
     }
 
-    /// Whether a package's launcher was called as `etcd`, and so stands for etcd's newest release.
+    /// Returns whether a package's launcher was invoked as `etcd`, in which case the default release is etcd's newest.
     private static boolean calledEtcd(Map<String, String> environment) {
         return "etcd".equals(environment.get(Product.PROGRAM_VARIABLE));
     }
 
-    /// The lines to log, also after [#read] has failed.
+    /// Returns the lines to log. Valid even after [#read] has failed.
     List<Note> notes() {
         return List.copyOf(notes);
     }
@@ -154,13 +154,13 @@ final class FlagReader {
         return String.valueOf(thrown.getMessage());
     }
 
-    // ---- configuration file ----
+    // Configuration file
 
-    /// Discards all other arguments.
+    /// Reads the configuration file, discarding all other arguments.
     private void readFile(String path) throws ConflictException, FatalConfigException {
         notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
         flags = new Flags(ServerFlags.all());
-        // A file has to name the mode; only flags have one by default.
+        // The mode has a default on the command line, but not in a file.
         flags.putDefault("auto-compaction-mode", "");
         try {
             var text = YamlDocument.decode(Files.readAllBytes(Path.of(path)));
@@ -194,7 +194,7 @@ final class FlagReader {
         fromFile = true;
     }
 
-    // ---- environment ----
+    // Environment
 
     private void readEnvironment(Map<String, String> environment) throws FatalConfigException {
         var used = new HashSet<String>();
@@ -206,7 +206,7 @@ final class FlagReader {
                 continue;
             }
             var value = environment.getOrDefault(variable, "");
-            // Images often keep the version that they downloaded in ETCD_VERSION.
+            // Container images often set ETCD_VERSION to the version that they downloaded.
             if (value.isEmpty() || spec.name().equals("version")) {
                 continue;
             }
@@ -248,7 +248,8 @@ final class FlagReader {
         }
     }
 
-    /// Hides passwords, which charts and images also pass in variables of their own with etcd's prefix.
+    /// Formats a variable for the log. Masks passwords, which charts and images also pass in their own `ETCD_`
+    /// variables.
     private static String assignment(String variable, String value) {
         return variable + "=" + (variable.contains("PASSWORD") ? "[hidden]" : value);
     }
@@ -257,7 +258,7 @@ final class FlagReader {
         notes.add(new Note(weight, "pkg/flags", text));
     }
 
-    // ---- checks, in etcd's order ----
+    // Validation, in etcd's order
 
     private void checkEtcdRules() throws ConflictException, FatalConfigException {
         for (var name :
@@ -271,7 +272,7 @@ final class FlagReader {
         for (var name : List.of("initial-advertise-peer-urls", "advertise-client-urls")) {
             for (var url : flags.urls(name)) {
                 if (url.host().isEmpty() && !url.isSocketFile()) {
-                    var shown = name.replace("initial-", ""); // in etcd's words
+                    var shown = name.replace("initial-", ""); // matches etcd's message
                     var text = shown + " \"" + Url.join(flags.urls(name)) + "\" is deprecated (unexpected empty host ("
                             + url + "))";
                     notes.add(new Note(Weight.WARNING, "embed", text));
@@ -337,7 +338,7 @@ final class FlagReader {
     }
 
     private void checkLogging() throws ConflictException {
-        // With zap, etcd 3.4 takes files and lists under the old name too.
+        // With zap, etcd 3.4 also accepts files and lists under the old flag name.
         if (flags.text("logger").equals("zap") && flags.isChanged("log-output") && !flags.isChanged("log-outputs")) {
             flags.put("log-outputs", flags.text("log-output"));
             flags.put("log-output", "default");
@@ -400,7 +401,8 @@ final class FlagReader {
         return mode.equals(REVISION) ? new Retention.Revisions(value) : new Retention.Period(value);
     }
 
-    /// The retention that a plain number without a mode means from etcd 3.6 on. Earlier releases ignore that number.
+    /// Returns the retention that etcd 3.6 and later use for a plain number without a mode. Earlier releases ignore
+    /// that number.
     static Retention retentionWithoutMode(Flags flags) {
         long hours = FlagValues.decimal(flags.text("auto-compaction-retention")).orElse(0);
         return hours > 0 && flags.text("auto-compaction-mode").isEmpty()

@@ -7,9 +7,9 @@ import java.util.Locale;
 
 /// One flag of the server program. Immutable.
 ///
-/// @param fallback the text of the default, as `--help` shows it
-/// @param choices  for [Kind#CHOICE]
-/// @param serving  whether this version supports values other than the default
+/// @param fallback the default value, as `--help` shows it
+/// @param choices the allowed values of a [Kind#CHOICE] flag
+/// @param serving whether this version supports values other than the default
 record FlagSpec(String name, Kind kind, String fallback, List<String> choices, Support serving, String help) {
     static final String VARIABLE_PREFIX = "ETCD_";
 
@@ -58,7 +58,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         return kind == Kind.BOOL || kind == Kind.RETIRED;
     }
 
-    /// The environment variable that sets this flag.
+    /// Returns the environment variable that sets this flag.
     String variable() {
         return VARIABLE_PREFIX + name.toUpperCase(Locale.ROOT).replace('-', '_');
     }
@@ -74,7 +74,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
                 try {
                     yield Duration.ofNanos(FlagValues.durationNanos(value));
                 } catch (BadLiteral _) {
-                    throw new BadLiteral("parse error"); // the flag package hides which part was wrong
+                    throw new BadLiteral("parse error"); // Go's flag package does not report the details
                 }
             }
             case URLS -> value.isEmpty() && fallback.isEmpty() ? List.of() : Url.list(value);
@@ -89,7 +89,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         };
     }
 
-    /// Whether two valid values are equal after parsing.
+    /// Returns whether two valid values are equal after parsing.
     boolean same(String one, String other) {
         try {
             // A configuration file can set a choice that only a later check rejects.

@@ -22,7 +22,7 @@ final class Flags {
     private final List<String> rest = new ArrayList<>();
     private boolean repeatableLists;
 
-    /// The arguments cannot be read; the message is the one for the user.
+    /// The arguments cannot be parsed. The message is meant for the user.
     static final class BadFlag extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -101,7 +101,7 @@ final class Flags {
         }
     }
 
-    /// Sets a known flag from elsewhere than the arguments.
+    /// Validates and sets a known flag.
     void set(String name, String value) throws BadLiteral {
         var spec = spec(name);
         var _ = spec.parse(value);
@@ -121,23 +121,23 @@ final class Flags {
         values.put(spec(name).name(), value);
     }
 
-    /// All known flags, by name.
+    /// Returns all known flags, sorted by name.
     Iterable<FlagSpec> known() {
         return specs.values();
     }
 
-    /// Whether an argument, a variable or the configuration file gave the flag.
+    /// Returns whether the flag was set by an argument, a variable or the configuration file.
     boolean isSet(String name) {
         return set.contains(name);
     }
 
-    /// Whether a flag has another value than its default.
+    /// Returns whether the flag is set to a non-default value.
     boolean isChanged(String name) {
         var spec = spec(name);
         return isSet(name) && !spec.same(text(name), spec.fallback());
     }
 
-    /// The arguments after the flags.
+    /// Returns the arguments after the flags.
     List<String> rest() {
         return rest;
     }
@@ -150,7 +150,7 @@ final class Flags {
         return spec;
     }
 
-    // ---- values; they passed the check of their kind ----
+    // Typed accessors; the values are already validated
 
     String text(String name) {
         var value = values.get(name);

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The validated logging flags of etcd 3.4 and later. Immutable.
 ///
-/// @param level    the lowest level that is logged
-/// @param outputs  file paths and the names below, each once; empty for the default
-/// @param rotation how the one file among the outputs is rotated, or null
+/// @param level the lowest level that is logged
+/// @param outputs distinct file paths and the output names defined below; empty for the default
+/// @param rotation the rotation settings of the single file output, or null
 public record LogOptions(
         Format format,
         Level level,

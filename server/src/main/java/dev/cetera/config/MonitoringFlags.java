@@ -12,7 +12,7 @@ import static dev.cetera.config.FlagSpec.flag;
 
 import java.util.List;
 
-/// The rows of [ServerFlags] for logs, metrics, profiles and traces. Stateless.
+/// The [ServerFlags] entries for logging, metrics, profiling and tracing. Stateless.
 final class MonitoringFlags {
     private MonitoringFlags() {}
 

@@ -10,7 +10,7 @@ import static dev.cetera.config.FlagSpec.flag;
 
 import java.util.List;
 
-/// The rows of [ServerFlags] for listeners, connections and streams. Stateless.
+/// The [ServerFlags] entries for listeners, connections and streams. Stateless.
 final class NetworkFlags {
     private NetworkFlags() {}
 

@@ -4,10 +4,10 @@ import dev.cetera.config.FlagSpec.Support;
 import java.util.List;
 import java.util.Set;
 
-/// The flags that etcd first published with the prefix `experimental-`. Stateless.
+/// The flags that etcd first released with the prefix `experimental-`. Stateless.
 ///
-/// An old name is a flag of its own while arguments, variables and files are read. [#resolve] then copies its value to
-/// the present name, which is the only one that other code reads.
+/// An old name is a separate flag while arguments, variables and files are parsed. [#resolve] then copies its value to
+/// the current name, which is the only one that other code reads.
 final class OldNames {
     private static final String PREFIX = "experimental-";
     private static final Set<String> RENAMED = Set.of(
@@ -32,7 +32,7 @@ final class OldNames {
 
     private OldNames() {}
 
-    /// Returns a row for each of these flags that has an old name.
+    /// Returns the spec of the old name for each of these flags that has one.
     static List<FlagSpec> flags(List<FlagSpec> present) {
         return present.stream()
                 .filter(flag -> RENAMED.contains(flag.name()))
@@ -45,7 +45,7 @@ final class OldNames {
                 .toList();
     }
 
-    /// Returns the present name for an old name, and any other name unchanged.
+    /// Returns the current name for an old name, and any other name unchanged.
     static String present(String name) {
         var bare = name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
         return RENAMED.contains(bare) ? bare : name;
@@ -56,8 +56,8 @@ final class OldNames {
         return flags.isSet(PREFIX + name) ? PREFIX + name : name;
     }
 
-    /// Copies the values of old names to the present names. Settings that serve several releases give both, so an old
-    /// name with the default value does not override the present one.
+    /// Copies the values of old names to the current names. Configurations written for several releases set both,
+    /// so an old name with the default value does not override the current one.
     static void resolve(Flags flags, List<Note> notes) {
         for (var old : flags.known()) {
             if (old.serving() != Support.RENAMED || !flags.isSet(old.name())) {

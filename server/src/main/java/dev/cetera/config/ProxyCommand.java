@@ -6,8 +6,8 @@ import dev.cetera.golang.GoStrconv;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The subcommands that run a proxy. As in etcd, they read neither variables nor a file, their flags may stand on both
-/// sides of `start`, and a repeated list flag accumulates. Immutable.
+/// The subcommands that run a proxy. As in etcd, they read neither environment variables nor a configuration file,
+/// flags may appear before and after `start`, and a repeated list flag accumulates. Immutable.
 public enum ProxyCommand {
     GATEWAY("gateway", "Forward TCP connections to the members of a cluster."),
     GRPC_PROXY("grpc-proxy", "Serve the gRPC API of a cluster, with shared watches and a range cache.");
@@ -36,6 +36,8 @@ public enum ProxyCommand {
         return this == GATEWAY ? ProxyFlags.gateway() : ProxyFlags.grpcProxy();
     }
 
+    /// Parses the command's arguments.
+    ///
     /// @param args the arguments after the command's name
     Outcome read(List<String> args) {
         var flags = new Flags(flags()).withRepeatableLists();
@@ -109,7 +111,7 @@ public enum ProxyCommand {
         }
     }
 
-    /// A flag that restricts clients must never be ignored for lack of another.
+    /// Rejects incomplete TLS settings, so that a flag that restricts clients is never silently ignored.
     private static void checkTls(Flags flags) throws Flags.BadFlag {
         for (var pair : List.of(List.of("cert", "key"), List.of("cert-file", "key-file"))) {
             if (flags.isChanged(pair.getFirst()) != flags.isChanged(pair.getLast())) {

@@ -11,7 +11,7 @@ import static dev.cetera.config.FlagSpec.Kind.URLS;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The flag tables of `cetera gateway` and `cetera grpc-proxy`: those of etcd 3.3 to 3.7. Stateless.
+/// The flag tables of `cetera gateway` and `cetera grpc-proxy`, covering etcd 3.3 to 3.7. Stateless.
 final class ProxyFlags {
     private ProxyFlags() {}
 

@@ -37,7 +37,7 @@ public record ReleaseDefaults(Settings settings, Version release) {
                 : configured;
     }
 
-    /// The duration above which a unary RPC is logged, or [Long#MAX_VALUE] for none.
+    /// Returns the duration above which a unary RPC is logged, or [Long#MAX_VALUE] if none is logged.
     public long slowCallNanos() {
         var flag = "warning-unary-request-duration";
         return settings.isSet(flag) || Feature.SLOW_CALL_WARNING.in(release)

@@ -11,7 +11,7 @@ import static dev.cetera.config.FlagSpec.flag;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The rows of [ServerFlags] for TLS and authentication. Stateless.
+/// The [ServerFlags] entries for TLS and authentication. Stateless.
 final class SecurityFlags {
     private SecurityFlags() {}
 

@@ -50,7 +50,7 @@ final class ServerFlags {
                    Start a gRPC proxy.
             """;
 
-    /// The text below the title of a group.
+    /// The text printed below a group's title.
     static final Map<String, String> REMARKS = Map.of(
             "proxy",
             "These flags run an HTTP proxy for the v2 API in place of a member.\n",
@@ -68,12 +68,12 @@ final class ServerFlags {
         return GROUPS.values().stream().flatMap(List::stream).toList();
     }
 
-    /// What `--help` prints on standard output.
+    /// Returns the text that `--help` prints to standard output.
     static String help() {
         var out = new StringBuilder();
         GROUPS.forEach((title, flags) -> {
             if (title.isEmpty()) {
-                return; // accepted, not advertised; or explained by the usage
+                return; // hidden flags, and those that the usage text describes
             }
             out.append(title).append(" flags:\n\n");
             if (REMARKS.containsKey(title)) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// The values of the flags that have no component of their own in [Config], by flag name without dashes.
 ///
 /// Flags are added here because a new record component would break callers. Values are compared after parsing, so `60s`
-/// equals `1m`; equality ignores [#isSet]. A flag's old `experimental-` name stands for its present name.
-/// Every method throws [IllegalArgumentException] for a flag that is not a setting or has another type.
+/// equals `1m`; equality ignores [#isSet]. A flag's old `experimental-` name is an alias for its current name. Every
+/// method throws [IllegalArgumentException] for a flag that is not a setting or has a different type.
 ///
 /// Immutable.
 public final class Settings {
@@ -50,7 +50,7 @@ public final class Settings {
 
     /// Returns a copy with one setting changed.
     ///
-    /// @param value in the syntax of the command line
+    /// @param value the new value in command-line syntax
     /// @throws IllegalArgumentException if the value is invalid for the flag's type
     public Settings with(String flag, String value) {
         var changed = new TreeMap<>(entries);
@@ -61,8 +61,8 @@ public final class Settings {
         return new Settings(changed, nowGiven, retentionWithoutMode);
     }
 
-    /// Whether an argument, a variable, the configuration file or [#with] gave a flag, even with its default value.
-    /// Unlike the other methods, this one accepts every flag.
+    /// Returns whether a flag was set by an argument, a variable, the configuration file or [#with], even to its
+    /// default value. Unlike the other methods, this one accepts every flag.
     public boolean isSet(String flag) {
         var set = given.get(OldNames.present(flag));
         if (set == null) {
@@ -71,7 +71,8 @@ public final class Settings {
         return set;
     }
 
-    /// Whether a feature gate such as `LeaseCheckpoint` is on, by `--feature-gates`, its old flag or its default.
+    /// Returns whether a feature gate such as `LeaseCheckpoint` is enabled, by `--feature-gates`, its old flag or
+    /// its default.
     public boolean gate(String name) {
         return FeatureGate.named(name).isOn(this);
     }
@@ -83,7 +84,7 @@ public final class Settings {
         return stages;
     }
 
-    /// The pairs of `--feature-gates`.
+    /// Returns the name-value pairs of `--feature-gates`.
     Map<?, ?> gates() {
         return value(FeatureGate.FLAG, Map.class);
     }

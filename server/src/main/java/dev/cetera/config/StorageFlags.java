@@ -13,7 +13,7 @@ import static dev.cetera.config.FlagSpec.flag;
 
 import java.util.List;
 
-/// The rows of [ServerFlags] for the backend, the WAL and their checks. Stateless.
+/// The [ServerFlags] entries for the backend, the WAL and corruption checks. Stateless.
 final class StorageFlags {
     private StorageFlags() {}
 

@@ -69,12 +69,12 @@ public record Url(String scheme, String host, String port) implements Comparable
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
 
-    /// Whether [#address] is the path of a Unix socket.
+    /// Returns whether [#address] is the path of a Unix socket.
     public boolean isSocketFile() {
         return scheme.startsWith("unix");
     }
 
-    /// Whether connections use TLS.
+    /// Returns whether connections use TLS.
     public boolean isSecure() {
         return scheme.equals("https") || scheme.equals("unixs");
     }

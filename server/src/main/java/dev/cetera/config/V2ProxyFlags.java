@@ -7,7 +7,7 @@ import static dev.cetera.config.FlagSpec.flag;
 
 import java.util.List;
 
-/// The rows of [ServerFlags] for the v2 proxy. Stateless.
+/// The [ServerFlags] entries for the v2 proxy. Stateless.
 final class V2ProxyFlags {
     private V2ProxyFlags() {}
 

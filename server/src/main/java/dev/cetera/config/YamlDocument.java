@@ -33,7 +33,7 @@ final class YamlDocument {
             Set.of("n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF");
     private static final Pattern FRACTION = Pattern.compile("[-+]?[0-9]*\\.?[0-9]+([eE][-+][0-9]+)?");
     private static final Pattern LIKE_NUMBER = Pattern.compile("[-+]?[0-9][0-9a-fA-FxXoObB_]*");
-    /// Go writes larger ones with an exponent.
+    /// The magnitude from which Go formats a number with an exponent.
     private static final BigDecimal LARGEST = new BigDecimal(BigInteger.TEN.pow(21));
     /// Bounds the recursion on hostile input.
     private static final int MAX_DEPTH = 20;
@@ -60,7 +60,7 @@ final class YamlDocument {
 
         /// A number.
         ///
-        /// @param text in base 10
+        /// @param text the number in base 10
         record Numeric(String text) implements Value {}
 
         record Text(String text) implements Value {}
@@ -79,7 +79,7 @@ final class YamlDocument {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
-    /// The first document of a text.
+    /// Parses the first document in `text`.
     static Value parse(String text) throws BadFile {
         try {
             requireShallow(text);
@@ -95,7 +95,7 @@ final class YamlDocument {
         }
     }
 
-    /// The library composes by recursion, as deep as the text says.
+    /// Checks the nesting depth before composing, because the YAML library recurses without a limit.
     private static void requireShallow(String text) throws BadFile {
         int depth = 0;
         for (var event : new Parse(SETTINGS).parseString(text)) {
@@ -114,7 +114,7 @@ final class YamlDocument {
     }
 
     private static Value value(Node node, int depth) throws BadFile {
-        requireShallow(depth); // with what aliases stand for
+        requireShallow(depth); // this depth includes expanded aliases
         return switch (node) {
             case ScalarNode scalar -> scalar(scalar);
             case SequenceNode sequence -> {
@@ -143,8 +143,8 @@ final class YamlDocument {
         };
     }
 
-    /// `<<` puts in the fields of a mapping, or of several, of which the first counts most. As to etcd, it beats
-    /// the keys before it, and those behind beat it.
+    /// Applies the merge key `<<` to a mapping or a sequence of mappings, in which earlier mappings take
+    /// precedence. As in etcd, merged fields override the keys before `<<`, and the keys after it override them.
     private static void merge(Value value, Map<String, Value> fields) throws BadFile {
         var mappings = value instanceof Value.Items(var several) ? several : List.of(value);
         for (var mapping : mappings.reversed()) {
@@ -179,7 +179,7 @@ final class YamlDocument {
         return FRACTION.matcher(text).matches() ? rounded(text) : new Value.Text(text);
     }
 
-    /// What is no whole number of 64 bits is a floating-point one.
+    /// Parses a number that is not a 64-bit integer as a floating-point value.
     private static Value rounded(String text) {
         var number = new BigDecimal(Double.toString(Double.parseDouble(text)));
         boolean whole = number.stripTrailingZeros().scale() <= 0 && number.abs().compareTo(LARGEST) < 0;

@@ -68,8 +68,8 @@ import org.jspecify.annotations.Nullable;
 public final class Cetera implements AutoCloseable {
     private static final Log LOG = Log.of("embed");
     private static final Log MEMBER_LOG = Log.of("etcdserver");
-    /// A stopping member gives requests 5 s and two election timeouts, as long as it would have given a
-    /// proposal.
+    /// The shutdown grace period for requests. Two election timeouts are added to it, so that it equals the
+    /// proposal timeout.
     private static final long GRACE_MILLIS = 5000;
 
     private final Config config;
@@ -120,7 +120,7 @@ public final class Cetera implements AutoCloseable {
         }
         var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end);
         if (isSingleMember(cetera.config)) {
-            // Its clients have no other member to fail over to, and may connect as soon as this returns.
+            // Clients of a single member cannot fail over, and may connect as soon as this method returns.
             try {
                 Objects.requireNonNull(cetera.clientPort).listen();
             } catch (IOException failed) {
@@ -136,23 +136,24 @@ public final class Cetera implements AutoCloseable {
                 .allMatch(entry -> entry.startsWith(config.name() + "="));
     }
 
-    /// As above, with any kind of member.
+    /// As [#start(Config, Consumer)], with the member created by `factory`.
     ///
-    /// @param logLevel told when an operator sets another level over HTTP
+    /// @param logLevel called when an operator changes the log level over HTTP
     static Cetera start(Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal)
             throws IOException {
         var cetera = new Cetera(config);
         try {
             cetera.open(factory, logLevel, why -> cetera.ended(why, fatal));
             return cetera;
-        } catch (Throwable failed) { // also by an Error, as where the application brings another gRPC
+        } catch (Throwable failed) { // includes Errors, such as from an incompatible gRPC on the class path
             cetera.close();
             cetera.undoFirstStart();
             throw failed;
         }
     }
 
-    /// For a failure of [#open], after which no peer or client has seen anything of this member.
+    /// Removes what a first start created after [#open] has failed. No peer or client has seen this member at that
+    /// point.
     private void undoFirstStart() {
         var first = firstStart;
         if (first != null && member != null) {
@@ -185,7 +186,8 @@ public final class Cetera implements AutoCloseable {
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
         if (isNew(config) && isSingleMember(config)) {
-            // Its clients have no other member to fail over to. Refusing them would cost them a reconnect backoff.
+            // Clients of a single member cannot fail over, and a refused connection would cost them a reconnect
+            // backoff.
             listen(client);
         }
         describe();
@@ -214,7 +216,7 @@ public final class Cetera implements AutoCloseable {
         local.serve(forClients);
         peer.serve(all, PeerEndpoints.router(node, dialing::certificateRejection));
         messages.start(running.inbound());
-        // Open watches would go on reporting the member's own revisions.
+        // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(client::disconnect);
         var _ = running.ready()
                 .thenRun(() -> serve(node, client, forClients, logLevel))
@@ -230,12 +232,12 @@ public final class Cetera implements AutoCloseable {
         try {
             port.listen();
         } catch (BindFailure _) {
-            // Serving tries again, and reports the failure.
+            // Serving retries the bind and reports the failure.
         }
     }
 
-    /// The member cannot go on. Whoever is told may wait until it is closed, and that waits for the member's
-    /// threads, of which this may be one.
+    /// Reports a fatal error on a new thread. The callback may wait for [#close], which joins the member's threads,
+    /// possibly including this one.
     private void ended(Throwable why, Consumer<Throwable> fatal) {
         try {
             Thread.ofPlatform().daemon(true).name("end").start(() -> {
@@ -245,30 +247,32 @@ public final class Cetera implements AutoCloseable {
                     fatal.accept(why);
                 }
             });
-        } catch (OutOfMemoryError _) { // how Java says that there is no thread
+        } catch (OutOfMemoryError _) { // thrown when a thread cannot be created
             fatal.accept(why);
         }
         neverServes(why);
     }
 
-    /// Cleans up if a new member turns out not to belong to its cluster. The disk is sound then, so closing is safe.
+    /// Cleans up if a new member turns out not to belong to its cluster. The disk is healthy in that case, so
+    /// closing is safe.
     private void undoRejectedStart(Throwable why) {
         var first = firstStart;
         if (first != null && why instanceof StartException) {
-            // Waiting for this keeps `close` from failing the future with another cause.
+            // Wait for the future to fail, so that `close` does not fail it with a different cause.
             var _ = serving.exceptionally(_ -> null).join();
             close();
             first.removeFilesIfUnused();
         }
     }
 
-    /// Changes nothing for a member that has served. What waits to be told may block, as in [#serve].
+    /// Fails the serving future unless it has completed. Uses a new thread because dependent actions may block, as
+    /// in [#serve].
     private void neverServes(Throwable why) {
         Thread.ofVirtual().name("serving").start(() -> serving.completeExceptionally(why));
     }
 
-    /// What members don't ask each other.
-    @SuppressWarnings("deprecation") // there are clients that know reflection by its first name alone
+    /// Returns the services that only the client port offers.
+    @SuppressWarnings("deprecation") // some clients support only the v1alpha reflection service
     private static List<ServerServiceDefinition> servicesForClients(InProcessChannel calls) {
         var services = new ArrayList<>(ConcurrencyServices.definitions(calls));
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
@@ -289,14 +293,13 @@ public final class Cetera implements AutoCloseable {
         }
         LOG.info("ready to serve client requests");
         describeServing(client.addresses().iterator());
-        // What waits for it may block, and this thread is the one that applies.
+        // Dependent actions may block, and this is the apply thread.
         Thread.ofVirtual().name("serving").start(() -> serving.complete(null));
     }
 
-    /// Where clients are served, as the system calls it: a name is an address now, and a port that was left
-    /// open a number.
+    /// Logs the bound client addresses, with host names resolved and port 0 replaced by the actual port.
     ///
-    /// @param bound the addresses that have a port, each once
+    /// @param bound the distinct bound TCP addresses
     private void describeServing(Iterator<InetSocketAddress> bound) {
         var known = new HashMap<String, String>();
         for (var url : config.addresses().listenClient()) {
@@ -332,12 +335,13 @@ public final class Cetera implements AutoCloseable {
                         config.settings().duration("raft-write-timeout"));
     }
 
-    /// Also true until the data directory is open, because the release is only an estimate before that.
+    /// Returns whether a trusted CA makes client certificates mandatory. Always true until the data directory is
+    /// open, because the release is only an estimate before that.
     private boolean trustedCaRequiresCerts() {
         return member == null || Feature.TRUSTED_CA_REQUIRES_CERTS.in(release.get());
     }
 
-    /// 0 until the member knows.
+    /// Returns the cluster ID, or 0 until the member has started.
     private long clusterId() {
         var known = member;
         return known == null ? 0 : known.node().clusterId();
@@ -385,7 +389,7 @@ public final class Cetera implements AutoCloseable {
         return port;
     }
 
-    /// What stands before the pages of the client port.
+    /// Returns the handlers that precede the HTTP router on the client port.
     private List<ChannelHandler> front(Gateway gateway) {
         var handlers = new ArrayList<>(CorsAndHostFilter.guards(web()));
         if (config.settings().bool("enable-grpc-gateway")) {
@@ -396,7 +400,8 @@ public final class Cetera implements AutoCloseable {
         return handlers;
     }
 
-    /// At once, long before clients may be served: whoever measures is to see a member that finds no leader.
+    /// Serves the metrics URLs immediately, before clients are served, so that monitoring can observe a member
+    /// without a leader.
     private void serveMeasuring(Listeners listeners, Node node) throws IOException {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT);
@@ -441,7 +446,7 @@ public final class Cetera implements AutoCloseable {
         return Path.of(config.dataDir(), "member");
     }
 
-    /// Whether there is no log yet: the member founds its cluster or joins one.
+    /// Returns whether the member has no WAL yet, and therefore bootstraps or joins a cluster.
     static boolean isNew(Config config) {
         var walDir = config.walDir();
         var dir = walDir != null ? Path.of(walDir) : Path.of(config.dataDir(), "member", "wal");
@@ -474,12 +479,12 @@ public final class Cetera implements AutoCloseable {
                         name, stage, config.settings().gate(name)));
     }
 
-    /// A client is whom its certificate names where clients must show one.
+    /// Clients are identified by their certificate's common name only if client certificates are required.
     private CertificateAuth certificates() {
         return config.security().clients().demand() ? CertificateAuth.NAME : CertificateAuth.IGNORE;
     }
 
-    /// `3.3` of `3.3.0`; empty for what is no version yet.
+    /// Returns the major and minor version, such as `3.3` for `3.3.0`, or an empty string if the version is undecided.
     private static String series(String version) {
         int last = version.lastIndexOf('.');
         return last < 0 ? "" : version.substring(0, last);
@@ -510,7 +515,7 @@ public final class Cetera implements AutoCloseable {
             return;
         }
         closed = true;
-        // Until the end nobody else sees the interrupt: they would leave ports and threads behind.
+        // Defer any interrupt until the end. Otherwise the steps below would abort and leak ports and threads.
         boolean hurried = false;
         try {
             serveNoMore();
@@ -540,12 +545,12 @@ public final class Cetera implements AutoCloseable {
     }
 
     private void serveNoMore() throws InterruptedException {
-        // First: clients that are sent away go on with the others at once, and many demand that somebody leads.
+        // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
         handOver();
         if (clientPort != null) {
             clientPort.drain(GRACE_MILLIS + 2 * config.raft().electionMillis(), this::callsInFlight);
         }
-        // Nobody may have taken it, or it has come back since.
+        // The first transfer may have failed, or this member may have been reelected since.
         handOver();
     }
 

@@ -42,7 +42,8 @@ final class DiscoveryStep {
         return config.toBuilder().bootstrap(Discovery.join(config)).build();
     }
 
-    /// A registration takes one of the cluster's places for good, so the commonest mistakes are reported before it.
+    /// Checks for the most common configuration errors first, because a registration permanently takes one of the
+    /// cluster's slots.
     private static void checkCanStart(Config config) throws IOException {
         for (var side : List.of(config.security().peers(), config.security().clients())) {
             if (!side.isEmpty()) {

@@ -124,12 +124,12 @@ final class DiskMember implements NodeFactory.Running {
         return watches;
     }
 
-    /// The release that a member with this configuration will most likely present.
+    /// Returns the release that a member with this configuration will most likely present.
     static Version estimateRelease(Config config) {
         return new StartRelease(Disk.real(), memberConfig(config)).estimate();
     }
 
-    /// Returns null if the member has a WAL. Also if its directory cannot be read, which the start then reports.
+    /// Returns null if the member has a WAL, or if its directory cannot be read, which the start then reports.
     static @Nullable FirstStart firstStart(Config config) {
         try {
             return Cetera.isNew(config) ? new FirstStart(Disk.real(), memberConfig(config)) : null;
@@ -198,7 +198,7 @@ final class DiskMember implements NodeFactory.Running {
 
     @Override
     public void close() throws IOException, InterruptedException {
-        // First: a member that has failed may close a file of which nobody knows whether it still has its name.
+        // Close the reclaimer first: a failed member may close a file without knowing whether it has been unlinked.
         reclaimer.close();
         try {
             watches.stop();

@@ -35,7 +35,7 @@ record JournalOutput(Path socket, LogOutput fallback) implements LogOutput {
     private static byte[] entry(Line line) {
         var head = ("PRIORITY=" + line.priority() + "\nSYSLOG_IDENTIFIER=etcd\nMESSAGE\n")
                 .getBytes(StandardCharsets.UTF_8);
-        var text = line.text().getBytes(StandardCharsets.UTF_8); // its line break ends the field
+        var text = line.text().getBytes(StandardCharsets.UTF_8); // the trailing newline terminates the field
         return ByteBuffer.allocate(head.length + Long.BYTES + text.length)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .put(head)

@@ -42,10 +42,12 @@ final class Listeners {
     private final TlsPolicy policy;
     private final Config.Tls peers;
     private final Config.Tls clients;
-    /// Opened once somebody comes by TLS.
+    /// Created lazily for the first TLS URL.
     private @Nullable ServerTls clientTls;
 
-    /// @throws IOException when the certificates, or what else TLS needs, can't be used
+    /// Resolves the TLS settings for peers and clients.
+    ///
+    /// @throws IOException if the certificates or other TLS settings are unusable
     Listeners(Config config, EventLoops eventLoops, BooleanSupplier trustedCaRequiresCerts) throws IOException {
         this.trustedCaRequiresCerts = trustedCaRequiresCerts;
         this.config = config;
@@ -58,11 +60,11 @@ final class Listeners {
                 "client",
                 Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
                         .toList());
-        // Only checked: etcd's gateway connects with this certificate, and ours needs no connection.
+        // Validation only: etcd's gateway dials with this certificate, but Cetera's gateway runs in process.
         var _ = TlsSettings.outgoing(config, "", clients);
     }
 
-    /// The URLs that serve clients HTTP only. If there are any, the other client URLs serve gRPC only.
+    /// Returns the URLs that serve only HTTP to clients. If there are any, the other client URLs serve only gRPC.
     List<Url> httpUrls() {
         return config.settings().urls("listen-client-http-urls");
     }
@@ -101,7 +103,7 @@ final class Listeners {
                 config.settings().number("self-signed-cert-validity"));
     }
 
-    /// For the connections to other members.
+    /// Returns the TLS configuration for dialing peers.
     ClientTls dialing() throws IOException {
         return ClientTls.open(
                 TlsSettings.outgoing(config, "peer-", peers),
@@ -110,7 +112,8 @@ final class Listeners {
                 Discovery.peerServerName(config));
     }
 
-    /// For connections to client URLs: the client settings if there are any, otherwise those for peers.
+    /// Returns the TLS configuration for dialing client URLs: the client settings if there are any, otherwise the
+    /// peer settings.
     ClientTls dialingClientUrls() throws IOException {
         boolean configured = !clients.isEmpty()
                 || !clients.trust().isEmpty()
@@ -120,7 +123,7 @@ final class Listeners {
         return ClientTls.open(side, policy, AllowedNames.ANY, "");
     }
 
-    // ---- for the other members ----
+    // Peer listeners
 
     List<MuxListener.Address> peers() throws IOException {
         if (!peers.isEmpty()) {
@@ -147,9 +150,10 @@ final class Listeners {
         return addresses;
     }
 
-    // ---- for clients ----
+    // Client listeners
 
-    /// Each address once, though it may be listed with TLS and without. Those of [#httpUrls] come last.
+    /// Returns each client address once, even if it is listed both with and without TLS. Those of [#httpUrls] come
+    /// last.
     List<MuxListener.Address> clients() throws IOException {
         var urls = config.addresses().listenClient();
         for (var url : httpUrls()) {
@@ -190,7 +194,7 @@ final class Listeners {
         return List.copyOf(guards.values());
     }
 
-    /// Of an address for those who measure.
+    /// Returns the listen address for a metrics URL.
     MuxListener.Address measuring(Url url) throws IOException {
         if (url.isSecure() && clients.isEmpty()) {
             throw new IOException(
@@ -214,14 +218,14 @@ final class Listeners {
         return tls;
     }
 
-    /// Says how clients' connections are encrypted, once a member runs.
+    /// Logs the client TLS settings. Called once the member is running.
     void describeClients() {
         if (!clients.isEmpty()) {
             LOG.info("ClientTLS: " + shown(clients));
         }
     }
 
-    // ---- both ----
+    // Shared helpers
 
     private ServerTls open(Config.Tls side, Url url, ServerTls.Rules rules) throws IOException {
         if (side.isEmpty()) {
@@ -258,7 +262,7 @@ final class Listeners {
                 : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
     }
 
-    /// As etcd prints it.
+    /// Formats the settings as etcd logs them.
     private static String shown(Config.Tls side) {
         return "cert = " + side.certificate() + ", key = " + side.key() + ", ca = " + side.authority()
                 + ", trusted-ca = " + side.trust() + ", client-cert-auth = " + side.demand() + ", crl-file = "

@@ -21,12 +21,12 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Installs the process's log as the flags describe it. Immutable.
+/// Sets up the process's logging from the flags. Immutable.
 final class LogSetup {
     private static final Log LOG = Log.of("etcdmain");
 
-    /// The default format depends on the release, which a joining member learns from its cluster. Its first lines wait
-    /// so long for that, and are then written as text.
+    /// How long a joining member buffers its first lines while it learns the cluster's release, which determines
+    /// the default format. After that, they are written as text.
     private static final Duration WAIT_FOR_RELEASE = Duration.ofSeconds(5);
 
     private final Config.Logging logging;
@@ -110,7 +110,7 @@ final class LogSetup {
         };
     }
 
-    /// `--debug` overrides `--log-level`.
+    /// Returns the log level. `--debug` overrides `--log-level`.
     LogLevel level() {
         if (logging.verbosity() == Config.Verbosity.DEBUG) {
             return LogLevel.DEBUG;

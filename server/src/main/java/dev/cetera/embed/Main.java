@@ -31,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
 /// Confined to the main thread.
 public final class Main {
     static {
-        // Before the first logger, which has all jars opened: a second processor has nothing else to do meanwhile.
+        // Start this before the first logger is created, which opens all jars, so that it overlaps on a second core.
         Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal);
     }
 
@@ -69,9 +69,9 @@ public final class Main {
         System.exit(code);
     }
 
-    /// Runs the program to its end.
+    /// Runs the program to completion.
     ///
-    /// @return the exit code; 128 and a signal's number when one ended it
+    /// @return the exit code, or 128 plus the signal number if a signal stopped it
     int run(List<String> args, Map<String, String> environment) {
         var manager = SystemdNotifier.of(environment);
         return switch (CommandLine.read(args, environment)) {
@@ -158,7 +158,7 @@ public final class Main {
         var end = new CompletableFuture<Integer>();
         Signals.handle(signal -> {
             if (!end.complete(EXIT_BY_SIGNAL + signal)) {
-                Signals.die(signal); // asked twice: do not wait for anybody
+                Signals.die(signal); // second signal: exit immediately
             }
         });
         Cetera cetera;
@@ -186,7 +186,7 @@ public final class Main {
         if (code == EXIT_REMOVED) {
             cetera.close();
         }
-        return code; // a member that cannot go on is not closed in good order: nothing more may be written
+        return code; // a failed member is not closed gracefully, because nothing more may be written
     }
 
     private static int serveProxy(Config config, SystemdNotifier manager) {
@@ -209,7 +209,7 @@ public final class Main {
         LOG.info("Go OS/Arch: " + CommandLine.platform());
         LOG.info("setting maximum number of CPUs to " + processors + ", total number of available CPUs is "
                 + processors);
-        // A member that needs more ends with a line of the JVM's that doesn't say what helps.
+        // The JVM's out-of-memory message does not say how to raise the limit.
         LOG.info("heap of at most " + (Runtime.getRuntime().maxMemory() >> 20)
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
         if (isNew

@@ -86,7 +86,7 @@ public final class MemberBuilder {
         return flag("initial-advertise-peer-urls", join(urls));
     }
 
-    /// Sets further URLs that serve only metrics and health.
+    /// Sets additional URLs that serve only metrics and health.
     @CanIgnoreReturnValue
     public MemberBuilder metricsUrls(URI... urls) {
         return flag("listen-metrics-urls", join(urls));
@@ -208,7 +208,7 @@ public final class MemberBuilder {
         return Cetera.start(config(), end);
     }
 
-    /// The two characters are separators in `--initial-cluster`.
+    /// Rejects an empty name and one that contains `,` or `=`, the separators in `--initial-cluster`.
     private static String checkName(String name) {
         if (name.isEmpty() || name.contains(",") || name.contains("=")) {
             throw new IllegalArgumentException("member name \"" + name + "\": expected text without ',' and '='");

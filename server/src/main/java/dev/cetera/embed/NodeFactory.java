@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 /// Opens or bootstraps a member and starts it. The ports are already bound at that point and hold incoming connections.
 @FunctionalInterface
 interface NodeFactory {
-    /// A member's means of reaching its peers, and the release that it presents to them.
+    /// A member's peer transport and client, and the release that it presents to its peers.
     ///
     /// @param acceptClients makes the client ports accept connections and hold them until the member serves
     record PeerAccess(RaftTransport link, PeerClient peers, PresentedRelease release, Runnable acceptClients) {}
@@ -25,32 +25,32 @@ interface NodeFactory {
     interface Running {
         Node node();
 
-        /// Where other members' messages go.
+        /// Returns the receiver of Raft messages from peers.
         RaftReceiver inbound();
 
-        /// gRPC services of this member beside those in front of [Node]: the watch service.
+        /// Returns the gRPC services that are not backed by [Node], namely the watch service.
         List<ServerServiceDefinition> services();
 
-        /// Done when the member can serve clients; fails when it never will.
+        /// Returns a future that completes when the member can serve clients, or fails if it never will.
         CompletableFuture<Void> ready();
 
-        /// Completes if the member is found to differ from the majority of its cluster.
+        /// Returns a future that completes if the member is found to have diverged from the majority of its cluster.
         default CompletableFuture<?> diverged() {
             return new CompletableFuture<>();
         }
 
-        /// Hands leadership on before [#close], while the others can still be reached, and again where it may have
-        /// come back. Blocks for a bounded time.
+        /// Transfers leadership if this member is the leader. Called before [#close] while peers are still
+        /// reachable, and again in case the member was reelected. Blocks for a bounded time.
         void handOver() throws InterruptedException;
 
-        /// Stops the member: what is outstanding is refused, what was acknowledged is on disk. Idempotent.
+        /// Stops the member. Pending requests fail, and acknowledged writes are on disk. Idempotent.
         void close() throws IOException, InterruptedException;
     }
 
     /// Starts a member.
     ///
-    /// @param end told once, from any thread, when the member cannot go on (a failed sync, a broken
-    ///     invariant), or by a [dev.cetera.node.RemovedException] when it has no more business
-    /// @throws IOException when the data directory cannot be used; the message is for the operator
+    /// @param end called once, from any thread, if the member cannot continue (a failed sync, a violated
+    ///     invariant), or with a [dev.cetera.node.RemovedException] if it was removed from its cluster
+    /// @throws IOException if the data directory is unusable; the message is meant for the operator
     Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> end) throws IOException;
 }

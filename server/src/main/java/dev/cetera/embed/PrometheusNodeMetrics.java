@@ -21,7 +21,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     private static final RangeQuery NUMBER_OF_KEYS =
             RangeQuery.between(new byte[1], new byte[1]).countOnly();
 
-    /// What an entry has changed.
+    /// Counts the changes made by one entry.
     void count(Changes changes) {
         if (changes.events().size() > 1) {
             metrics.mvcc.txns.increment();
@@ -36,7 +36,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         }
     }
 
-    /// Figures that are asked for when somebody looks.
+    /// Registers the metrics that are evaluated at scrape time.
     void follow(MemberRuntime member, WatchLoop watches, MemberConfig config) {
         metrics.server.proposalsCommitted.follow(() -> member.figures().committed());
         metrics.server.proposalsApplied.follow(() -> member.figures().applied());
@@ -63,7 +63,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         metrics.memory.follow("events", watch.eventLimitBytes(), watch::eventBytes, watch::evictions);
     }
 
-    /// The index knows their number without looking at each.
+    /// Returns the number of keys, which the index provides without a scan.
     private static double keys(Store store) {
         try {
             return store.range(NUMBER_OF_KEYS) instanceof Outcome.Done<RangeResult>(var found)

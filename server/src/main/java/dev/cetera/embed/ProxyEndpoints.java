@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Determines the endpoints of the gateway and the gRPC proxy, once at the start. Stateless.
+/// Determines the endpoints of the gateway and the gRPC proxy once, at startup. Stateless.
 final class ProxyEndpoints {
     private static final Log LOG = Log.of("etcdmain");
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);

@@ -23,9 +23,9 @@ final class ProxyProgram {
     /// Starts a proxy.
     @FunctionalInterface
     interface Starter {
-        /// Returns what stops the proxy.
+        /// Starts the proxy and returns an action that stops it.
         ///
-        /// @param fatal told if the proxy cannot continue
+        /// @param fatal called if the proxy cannot continue
         Runnable start(EventLoops eventLoops, Consumer<Throwable> fatal) throws IOException;
     }
 
@@ -45,7 +45,7 @@ final class ProxyProgram {
         }
     }
 
-    /// Returns the exit code; 128 and a signal's number when one ended the proxy.
+    /// Runs a proxy and returns the exit code, or 128 plus the signal number if a signal stopped it.
     static int run(Starter starter, SystemdNotifier manager) {
         var end = new CompletableFuture<Integer>();
         try (var eventLoops = EventLoops.forProxy()) {

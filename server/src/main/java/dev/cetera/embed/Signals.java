@@ -21,13 +21,13 @@ final class Signals {
 
     private Signals() {}
 
-    /// The name that goes into the log line.
+    /// Returns the signal's name for the log.
     static String name(int signal) {
         return signal == INTERRUPT ? "interrupt" : "terminated";
     }
 
-    /// Ends the process as the signal does to one that takes none, so that whoever started it sees what ended
-    /// it.
+    /// Restores the signal's default action and raises it, so that the parent process sees which signal caused the
+    /// exit.
     static void die(int signal) {
         try {
             var signalType = Class.forName("sun.misc.Signal");
@@ -43,8 +43,8 @@ final class Signals {
         kill(signal);
     }
 
-    /// The JVM raises only what it handles.
-    @SuppressWarnings("restricted") // the C library's function has exactly these types
+    /// Calls `kill(2)` directly, because the JVM can raise only signals that it handles.
+    @SuppressWarnings("restricted") // the descriptor matches the C signature
     private static void kill(int signal) {
         var linker = Linker.nativeLinker();
         var kill = linker.downcallHandle(
@@ -56,7 +56,7 @@ final class Signals {
         }
     }
 
-    /// Calls `received` with the number of each such signal, on a thread of the JVM.
+    /// Calls `received` on a JVM thread with the number of each SIGINT or SIGTERM.
     static void handle(IntConsumer received) {
         try {
             var signalType = Class.forName("sun.misc.Signal");

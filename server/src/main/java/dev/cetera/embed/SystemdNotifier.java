@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class SystemdNotifier {
     private static final Log LOG = Log.of("etcdmain");
     private static final String SOCKET = "NOTIFY_SOCKET";
-    /// Device and inode of what leads to systemd's journal, `8:1234`.
+    /// The variable that holds the device and inode of the journal stream, such as `8:1234`.
     private static final String JOURNAL = "JOURNAL_STREAM";
-    /// systemd gives it to every service.
+    /// A variable that systemd sets for every service.
     private static final String INVOCATION = "INVOCATION_ID";
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
@@ -39,8 +39,8 @@ final class SystemdNotifier {
                 environment.containsKey(INVOCATION));
     }
 
-    /// Who reads this program's standard error: the variable alone doesn't say, for it is handed on to whatever a
-    /// service starts.
+    /// Returns whether standard error goes to the journal or elsewhere. The variable alone is not enough, because a
+    /// service's child processes inherit it.
     Logs.Reader errorsReader() {
         if (journal.isEmpty()) {
             return Logs.Reader.ANYBODY;
@@ -54,7 +54,7 @@ final class SystemdNotifier {
         }
     }
 
-    /// Says that the member serves.
+    /// Notifies systemd that the member is serving.
     void ready() {
         if (socket != null) {
             tell("READY=1", 0);
@@ -63,7 +63,7 @@ final class SystemdNotifier {
         }
     }
 
-    /// Says that it is about to end, unless that would have to wait: nobody needs it.
+    /// Notifies systemd that the process is stopping. The notification is optional, so this never blocks.
     void stopping() {
         if (socket != null) {
             tell("STOPPING=1", MSG_DONTWAIT);

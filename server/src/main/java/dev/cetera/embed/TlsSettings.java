@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Translates the TLS flags that have no place in [Config.Tls], and checks them with etcd's messages. Stateless.
+/// Translates the TLS flags that are not part of [Config.Tls], and validates them with etcd's messages. Stateless.
 final class TlsSettings {
     private TlsSettings() {}
 
@@ -24,7 +24,8 @@ final class TlsSettings {
                 config.settings().list("client-cert-allowed-hostname"));
     }
 
-    /// etcd 3.3 takes the flag as one name, which may contain commas. Later releases take a list. Both match.
+    /// Returns the allowed peer names. etcd 3.3 reads the common name flag as one name, which may contain commas,
+    /// and later releases read it as a list. Both readings are accepted.
     static AllowedNames peerNames(Config config) throws IOException {
         var flag = config.security().peerName();
         var commonNames = new ArrayList<>(List.of(flag.split(",", -1)));
@@ -42,8 +43,9 @@ final class TlsSettings {
         return new AllowedNames(commonNames, hostnames);
     }
 
-    /// Returns a side that requires certificates if it has a trusted CA. The releases that restrict names always do;
-    /// otherwise the restriction could be avoided by showing no certificate.
+    /// Returns TLS settings that require client certificates if a trusted CA is set. The etcd releases that
+    /// restrict names always require them; otherwise a client could bypass the restriction by presenting no
+    /// certificate.
     static Config.Tls enforcing(Config.Tls side) {
         return side.trust().isEmpty()
                 ? side
@@ -57,9 +59,10 @@ final class TlsSettings {
                         side.auto());
     }
 
-    /// Returns the side for outgoing connections, which has the separate client certificate if one is given.
+    /// Returns the TLS settings for outgoing connections, with the separate client certificate if one is
+    /// configured.
     ///
-    /// @param prefix of the flags: `peer-` or nothing
+    /// @param prefix the flag prefix, either `peer-` or empty
     static Config.Tls outgoing(Config config, String prefix, Config.Tls side) throws IOException {
         var certificate = config.settings().text(prefix + "client-cert-file");
         var key = config.settings().text(prefix + "client-key-file");

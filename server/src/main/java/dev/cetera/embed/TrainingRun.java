@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 /// The addresses are those of a single member, without and with mutual TLS. With the argument `cluster`, those of three
 /// members of the newest release follow, which use mutual TLS for clients and peers.
 final class TrainingRun {
-    /// Ends a run that hangs. An idle machine needs about 15 s.
+    /// The timeout for the whole run. An idle machine needs about 15 s.
     private static final long LIMIT_MILLIS = 300_000;
     private static final int PAUSE_MILLIS = 20;
     private static final int EXIT_FAILED = 1;
@@ -58,7 +58,7 @@ final class TrainingRun {
                 "--initial-cluster=default=" + peer);
         Thread.ofPlatform().name("member").start(() -> {
             new Main(DiskMember::start).run(flags, Map.of());
-            Runtime.getRuntime().halt(EXIT_FAILED); // nobody asked it to end
+            Runtime.getRuntime().halt(EXIT_FAILED); // the member exited unexpectedly
         });
         var trainingRun = new TrainingRun(ports.get(0));
         trainingRun.awaitServing();
@@ -73,7 +73,8 @@ final class TrainingRun {
         System.exit(0);
     }
 
-    /// The members' threads would otherwise keep the JVM, and the script that waits for it, running.
+    /// Halts the JVM on an exception or a timeout. The members' threads would otherwise keep it running, and the
+    /// calling script waiting.
     private static void haltOnFailure() {
         var main = Thread.currentThread();
         main.setUncaughtExceptionHandler((_, failure) -> halt(failure));
@@ -109,7 +110,7 @@ final class TrainingRun {
 
     /// Returns the client ports when all members serve. They run until the process exits.
     private static List<Integer> startCluster(Path directory) throws IOException, InterruptedException {
-        // Chosen together: for port 0, one member could be given the peer port of a member that starts later.
+        // Allocate all ports at once. With port 0, one member could get the peer port of a member that starts later.
         var ports = freePorts(2 * CLUSTER_SIZE);
         var peerPorts = ports.subList(0, CLUSTER_SIZE);
         var clientPorts = ports.subList(CLUSTER_SIZE, ports.size());
@@ -143,13 +144,13 @@ final class TrainingRun {
                     return;
                 }
             } catch (IOException notYet) {
-                // The port is not there before the configuration is read.
+                // The server is not listening yet.
             }
             Thread.sleep(PAUSE_MILLIS);
         }
     }
 
-    /// What nearly every client does, by way of the gateway, which calls the same services as gRPC.
+    /// Sends the most common requests through the gateway, which calls the same services as gRPC.
     private void use() throws IOException {
         for (int i = 0; i < 20; i++) {
             expect("\"revision\"", post("kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}"));
@@ -174,7 +175,7 @@ final class TrainingRun {
         }
     }
 
-    /// The answer as it came: all of it, or the first piece of one that does not end.
+    /// Sends an HTTP request and returns the raw response, or only its beginning for a watch.
     private String ask(String request, String body) throws IOException {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             var head = request + "\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n"

@@ -31,7 +31,7 @@ final class UnixDatagrams {
 
     private UnixDatagrams() {}
 
-    @SuppressWarnings("restricted") // the C library's functions have exactly these types
+    @SuppressWarnings("restricted") // the descriptors match the C signatures
     private static MethodHandle link(String name, FunctionDescriptor types, Linker.Option... options) {
         var linker = Linker.nativeLinker();
         return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), types, options);
@@ -44,7 +44,7 @@ final class UnixDatagrams {
         try (var arena = Arena.ofConfined()) {
             var data = arena.allocateFrom(JAVA_BYTE, datagram);
             var address = address(name, arena);
-            int descriptor = (int) SOCKET.invokeExact((int) AF_UNIX, SOCK_DGRAM, 0); // if it fails, so does the rest
+            int descriptor = (int) SOCKET.invokeExact((int) AF_UNIX, SOCK_DGRAM, 0); // on failure, sendto fails too
             var layout = Linker.Option.captureStateLayout();
             var callState = arena.allocate(layout);
             long errno = layout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
@@ -60,7 +60,7 @@ final class UnixDatagrams {
         }
     }
 
-    /// The family, then the path.
+    /// Builds a `sockaddr_un`: the address family followed by the path.
     private static MemorySegment address(String name, Arena arena) {
         var path = (name.startsWith("@") ? "\0" + name.substring(1) : name).getBytes(StandardCharsets.UTF_8);
         var address = arena.allocate(Short.BYTES + path.length, Short.BYTES);

@@ -20,7 +20,8 @@ final class V2ProxyStep {
 
     private V2ProxyStep() {}
 
-    /// A data directory that has been used decides; `--proxy` matters only for a new one.
+    /// Returns whether to run as a proxy. An existing data directory determines the role; `--proxy` matters only
+    /// for a new one.
     static boolean isProxy(Config config) throws IOException {
         boolean member = Files.isDirectory(Path.of(config.dataDir(), "member"));
         boolean proxy = Files.isDirectory(Path.of(config.dataDir(), "proxy"));
@@ -35,8 +36,8 @@ final class V2ProxyStep {
         return !config.settings().text("proxy").equals("off");
     }
 
-    /// Whether a member that finds the cluster of its discovery URL full becomes a proxy. Releases without a v2 proxy
-    /// exit, unless the flag is given.
+    /// Returns whether a member falls back to a proxy if the cluster at its discovery URL is full. Releases without
+    /// a v2 proxy exit instead, unless the flag is set explicitly.
     static boolean isFallback(Config config) {
         var settings = config.settings();
         return !settings.text("discovery").isEmpty()
@@ -45,7 +46,7 @@ final class V2ProxyStep {
                         || Feature.V2_PROXY_FALLBACK.in(DiskMember.estimateRelease(config)));
     }
 
-    /// Blocks while a discovery service waits for the initial members.
+    /// Starts the proxy. Blocks while a discovery service waits for the initial members.
     static HttpProxy start(Config config, EventLoops eventLoops) throws IOException {
         var release = DiskMember.estimateRelease(config);
         var listeners = new Listeners(config, eventLoops, () -> Feature.TRUSTED_CA_REQUIRES_CERTS.in(release));

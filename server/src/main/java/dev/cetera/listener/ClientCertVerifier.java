@@ -15,7 +15,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// Checks a client's certificate against the listener's rules after the TLS handshake. Logs rejected connections and
-/// holds back incoming data until the check completes. Confined to the connection's event loop.
+/// buffers incoming data until the check completes. Confined to the connection's event loop.
 final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private final ServerTls tls;
     private final String endpoint;
@@ -54,7 +54,7 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
             return;
         }
         ctx.channel().config().setAutoRead(false);
-        // A name server is asked, which may take its time.
+        // DNS lookups block, so run the check off the event loop.
         Thread.ofVirtual().name("tls-names").start(() -> {
             var verdict = verdict(ctx, session);
             ctx.executor().execute(() -> {
@@ -64,7 +64,7 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /// Null when the connection may come in.
+    /// Returns the reason to reject the connection, or null if it is accepted.
     private @Nullable TlsException verdict(ChannelHandlerContext ctx, SSLSession session) {
         try {
             tls.admit(session, ctx.channel().remoteAddress());

@@ -84,7 +84,7 @@ public final class HttpListener implements AutoCloseable {
         listening = binding.channel();
     }
 
-    /// Makes way for HTTP's handlers.
+    /// Returns a handler that replaces itself with the HTTP pipeline.
     private static ChannelHandler inside(ListenerContext lines) {
         return new ChannelInboundHandlerAdapter() {
             @Override
@@ -138,7 +138,7 @@ public final class HttpListener implements AutoCloseable {
         opened.complete(router);
     }
 
-    /// Where it listens.
+    /// Returns the bound address.
     public SocketAddress address() {
         return listening.localAddress();
     }

@@ -69,7 +69,7 @@ final class ListenSocket {
         return listening ? server.getListenSockets() : List.of(address.socket());
     }
 
-    /// Accepts no further connections.
+    /// Stops accepting connections.
     synchronized void shutdown() {
         release();
         server.shutdown();

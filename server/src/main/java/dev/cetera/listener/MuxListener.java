@@ -48,12 +48,12 @@ import org.jspecify.annotations.Nullable;
 /// The client or peer listener, which multiplexes gRPC and HTTP/1.1 on each of its sockets. Calls run on the event
 /// loops. Thread-safe.
 public final class MuxListener implements AutoCloseable {
-    /// Messages between etcd's limit and this many times it are still read, so that they can be refused in
-    /// etcd's words.
+    /// Messages up to this multiple of etcd's size limit are still read, so that they can be rejected with etcd's
+    /// error message.
     private static final int REFUSABLE = 4;
 
-    /// Metadata of a call. Netty refuses more than that by the call, and a quarter more by the connection, with the
-    /// calls of all who share it: so it is more than proxies let through when nothing is configured.
+    /// The metadata limit per call. Netty fails a call that exceeds it, and closes the connection, with all calls
+    /// that share it, at 25% more. The limit is therefore higher than what proxies forward by default.
     private static final int MAX_METADATA_BYTES = 64 * 1024;
 
     /// Requests may be compressed with gzip. Responses never are.
@@ -61,26 +61,25 @@ public final class MuxListener implements AutoCloseable {
             .with(Codec.Identity.NONE, false)
             .with(new LazyGzip(), false);
 
-    /// Calls that a client may give up within some time: a thousand a second, all of them at once if need be.
-    /// More is an attack, because a call that is begun and given up costs the client nothing.
+    /// The maximum number of RST_STREAM frames per window: 1,000 a second, which may arrive in one burst. More is
+    /// treated as a rapid reset attack, because starting and canceling a call costs the client nothing.
     private static final int MOST_RESETS = 10_000;
 
     private static final int RESETS_SECONDS = 10;
 
     private static final int BACKLOG = 1024;
 
-    /// Until the system asks over a silent connection whether the other side is still there, and between two such
-    /// questions; as etcd has it. What is on the way forgets connections that are silent for longer, and a client
-    /// that has lost its power says nothing any more.
+    /// The TCP keepalive idle time and probe interval, as in etcd. Middleboxes drop connections that stay idle
+    /// longer, and a client that loses power never closes its connection.
     private static final int PROBE_SECONDS = 30;
 
     private static final long POLL_MILLIS = 10;
 
-    /// For answers over plain HTTP that the services have given and that are still on their way out. Streams, which
-    /// can't be told from them, have it too.
+    /// The time allowed at shutdown for flushing completed HTTP/1.1 responses. Streaming responses cannot be
+    /// distinguished from them and get the same time.
     private static final long LAST_ANSWERS_MILLIS = 1000;
 
-    /// What etcd's gRPC library enforces when nothing is configured.
+    /// The default minimum ping interval of etcd's gRPC library.
     private static final long LIBRARY_MIN_TIME_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private static final KeepAlive NO_PINGS = new KeepAlive(0, 0, 0);
@@ -90,18 +89,18 @@ public final class MuxListener implements AutoCloseable {
     private final List<SocketAddress> files;
     private final CompletableFuture<HttpRouter> opened;
     private final DeferredRegistry services;
-    /// gRPC closes its own connections, and knows nothing of these.
+    /// The HTTP/1.1 connections, which gRPC does not track or close.
     private final ChannelGroup plain;
     private final ChannelGroup grpc;
 
-    /// One address to bind, beside how the operator wrote it.
+    /// An address to bind, together with its configured text.
     public record Address(SocketAddress socket, String shown, ListenerSecurity guard, ListenOptions options) {
-        /// With the default options.
+        /// Creates an address with the default options.
         public Address(SocketAddress socket, String shown, ListenerSecurity guard) {
             this(socket, shown, guard, ListenOptions.DEFAULT);
         }
 
-        /// For connections in the clear.
+        /// Creates an address without TLS.
         public Address(SocketAddress socket, String shown) {
             this(socket, shown, ListenerSecurity.NONE);
         }
@@ -110,16 +109,16 @@ public final class MuxListener implements AutoCloseable {
     /// How plain HTTP requests are handled while the member is starting. Version requests are always served
     /// immediately.
     public enum StartupPolicy {
-        /// The member has no data: it has nothing to tell, and says so, or two that are founded at once would
-        /// wait for each other.
+        /// Responds with 503. Used by a member without data, because two members that bootstrap at the same
+        /// time would otherwise wait for each other.
         REFUSE,
 
-        /// The member has data and will be there soon: who asks had better wait.
+        /// Holds requests until the member has started. Used by a member with data, which will be ready soon.
         WAIT;
 
         private static final Response NOT_JOINED = Response.error(503, "the member has not joined its cluster yet");
 
-        /// The routes of the peer port until `later` completes.
+        /// Returns the router that serves the peer port until `later` completes.
         public HttpRouter router(CompletableFuture<HttpRouter> later, Supplier<Version> release) {
             HttpRouter.Handler others = switch (this) {
                 case REFUSE -> (_, reply) -> reply.accept(NOT_JOINED);
@@ -150,11 +149,11 @@ public final class MuxListener implements AutoCloseable {
         this.services = services;
     }
 
-    /// Binds all addresses for clients. A fixed TCP port refuses connections until [#listen] or [#serve], so that
+    /// Binds all client addresses. A fixed TCP port refuses connections until [#listen] or [#serve], so that
     /// clients fail over to another member instead of waiting for this one.
     ///
-    /// @param maxMessageBytes of a request; the services refuse what is larger
-    /// @param front           as of [#forMembers]
+    /// @param maxMessageBytes the maximum request size; the services reject larger requests
+    /// @param front see [#forMembers]
     public static MuxListener forClients(
             EventLoops eventLoops,
             List<Address> addresses,
@@ -168,10 +167,10 @@ public final class MuxListener implements AutoCloseable {
         return forClients(eventLoops, addresses, maxMessageBytes, keepAlive, traffic, front, times);
     }
 
-    /// The counters of the bytes in gRPC messages.
+    /// Byte counters for gRPC messages.
     public record Traffic(Counter received, Counter sent) {}
 
-    /// The same for a program that has no member's metrics.
+    /// Binds all client addresses for a program without member metrics, such as a proxy.
     public static MuxListener forClients(
             EventLoops eventLoops,
             List<Address> addresses,
@@ -208,13 +207,13 @@ public final class MuxListener implements AutoCloseable {
         return new MuxListener(addresses, sockets, lines, opened, services);
     }
 
-    /// Binds all addresses for the other members. Until [#serve] gRPC waits, and plain HTTP gets `startupPolicy`.
+    /// Binds all peer addresses. Until [#serve], gRPC connections wait and HTTP/1.1 requests follow
+    /// `startupPolicy`.
     ///
-    /// @param maxMessageBytes of a gRPC request; the services refuse what is larger
-    /// @param startupPolicy           what can be answered before there is a member
-    /// @param front           makes the handlers that stand between HTTP's codec and the pages, for each
-    ///                        connection its own: they see every request as it arrives, may answer it
-    ///                        themselves (then it may last for ever), and pass on what is not theirs
+    /// @param maxMessageBytes the maximum gRPC request size; the services reject larger requests
+    /// @param startupPolicy how HTTP/1.1 requests are handled before the member has started
+    /// @param front creates each connection's handlers between the HTTP codec and the router; they see every
+    ///     request as it arrives, and either handle it, without a time limit, or pass it on
     public static MuxListener forMembers(
             EventLoops eventLoops,
             List<Address> addresses,
@@ -249,7 +248,7 @@ public final class MuxListener implements AutoCloseable {
         return new MuxListener(addresses, sockets, lines, opened, services);
     }
 
-    /// All but the event loops.
+    /// Returns a server builder with everything configured except the worker event loops.
     private static NettyServerBuilder builder(
             EventLoops eventLoops,
             Address address,
@@ -275,7 +274,7 @@ public final class MuxListener implements AutoCloseable {
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .decompressorRegistry(DECOMPRESSORS)
                 .maxRstFramesPerWindow(MOST_RESETS, RESETS_SECONDS)
-                .handshakeTimeout(1, TimeUnit.DAYS) // the sniffer has its own, which counts from when the port is open
+                .handshakeTimeout(1, TimeUnit.DAYS) // ProtocolDetector has its own, started when the gate opens
                 .fallbackHandlerRegistry(services);
         if (address.socket() instanceof InetSocketAddress) {
             builder.withOption(ChannelOption.SO_REUSEADDR, true);
@@ -301,7 +300,7 @@ public final class MuxListener implements AutoCloseable {
         try {
             for (var address : addresses) {
                 var socket = new ListenSocket(address, builder.apply(address).build());
-                sockets.add(socket); // before it starts: gRPC keeps all that were built until they are shut down
+                sockets.add(socket); // before binding, because gRPC retains every built server until it is shut down
                 binding.bind(socket);
             }
         } catch (BindFailure failed) {
@@ -337,7 +336,7 @@ public final class MuxListener implements AutoCloseable {
         listen();
     }
 
-    /// Those that have a port, in the order in which they were given.
+    /// Returns the TCP addresses in the configured order.
     public List<InetSocketAddress> addresses() {
         return sockets.stream()
                 .flatMap(socket -> socket.addresses().stream())
@@ -353,10 +352,10 @@ public final class MuxListener implements AutoCloseable {
         }
     }
 
-    /// Takes no more connections and calls, waits for those under way that end by themselves, and cuts off the
-    /// rest: streams have no end to wait for.
+    /// Stops accepting connections and calls, waits for in-flight unary calls, and then aborts the rest. Streams
+    /// are not awaited because they may never end.
     ///
-    /// @param ending how many calls are under way that will end
+    /// @param ending supplies the number of in-flight unary calls
     public void drain(long graceMillis, LongSupplier ending) throws InterruptedException {
         sockets.forEach(ListenSocket::shutdown);
         plain.forEach(GracefulCloseHandler::leave);
@@ -374,8 +373,9 @@ public final class MuxListener implements AutoCloseable {
 
     @Override
     public void close() {
-        sockets.forEach(ListenSocket::shutdown); // or who is cut off could come back, again and again
-        // Without a word: gRPC would end each stream with a code by which clients think that they gave up themselves.
+        sockets.forEach(ListenSocket::shutdown); // first, so that aborted clients cannot reconnect
+        // Abort the connections, because gRPC would end each stream with a code that clients take for their own
+        // cancellation.
         Connections.abortAll(grpc);
         servers.forEach(Server::shutdownNow);
         plain.close().awaitUninterruptibly();
@@ -399,7 +399,7 @@ public final class MuxListener implements AutoCloseable {
         }
     }
 
-    /// Counts the bytes of messages. One instance serves all calls, having no state of its own.
+    /// Counts message bytes. The tracer is stateless, so one instance serves all calls.
     private static final class Bytes extends ServerStreamTracer.Factory {
         private final ServerStreamTracer tracer;
 

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// Distinguishes HTTP/2 from HTTP/1.1 by a connection's first bytes. HTTP/2, with prior knowledge or after a TLS
 /// handshake, starts with a fixed preface. Anything else goes to the HTTP/1.1 codec, which rejects garbage.
 ///
-/// grpc-java builds its pipeline in response to an event that announces the connection. That event is held back until
-/// the preface is complete, then passed to gRPC's handler with the connection attributes collected in the meantime.
-/// Confined to the connection's event loop.
+/// grpc-java builds its pipeline in response to a protocol negotiation event. That event is deferred until the preface
+/// is complete, then passed to gRPC's handler with the connection attributes collected in the meantime. Confined to the
+/// connection's event loop.
 final class ProtocolDetector extends ByteToMessageDecoder {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final Class<?> ANNOUNCEMENT =
@@ -55,7 +55,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
     }
 
-    /// In the place of gRPC's own negotiator.
+    /// Returns a replacement for gRPC's protocol negotiator.
     static ProtocolNegotiator negotiator(ListenerContext lines, MuxListener.Address address, long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
@@ -81,7 +81,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         };
     }
 
-    /// Whether an event is gRPC's announcement of a new connection.
+    /// Returns whether `event` is gRPC's protocol negotiation event.
     static boolean isAnnouncement(Object event) {
         return ANNOUNCEMENT.isInstance(event);
     }
@@ -132,7 +132,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private void becomeGrpc(ChannelHandlerContext ctx) {
         if (ctx.isRemoved()) {
-            return; // the connection ended while it waited
+            return; // the connection closed while waiting
         }
         lines.grpc().add(ctx.channel());
         var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, lines, session, serves, minPingNanos);
@@ -143,7 +143,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 InternalProtocolNegotiationEvent.getDefault(), streamDemultiplexer.attributes()));
         StreamResetEncoder.takeOver(grpc);
         ctx.pipeline().addAfter(ctx.name(), null, new IdleStreamFilter());
-        ctx.pipeline().remove(this); // hands on what it has read
+        ctx.pipeline().remove(this); // forwards the buffered bytes
     }
 
     private void becomeHttp(ChannelHandlerContext ctx) {
@@ -152,9 +152,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return;
         }
         lines.plain().add(ctx.channel());
-        grpc.notifyUnused(); // or gRPC would close it when it stops, amid an answer
+        grpc.notifyUnused(); // otherwise gRPC would close it on shutdown, possibly mid-response
         var pipeline = ctx.pipeline();
-        // gRPC's own handler would hold back all that is written to the channel until gRPC begins.
+        // Remove gRPC's handlers, which would buffer all writes until negotiation completes.
         while (!ctx.equals(pipeline.lastContext())) {
             pipeline.removeLast();
         }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// and closes connections that send nothing in time. Confined to the connection's event loop.
 final class TlsDetector extends ByteToMessageDecoder {
     private static final Log LOG = Log.of("embed");
-    /// The record type of a handshake.
+    /// The TLS record type of a handshake.
     private static final int HANDSHAKE = 22;
 
     private final ServerTls tls;
@@ -39,9 +39,9 @@ final class TlsDetector extends ByteToMessageDecoder {
     /// Creates the handler for an admitted connection.
     @FunctionalInterface
     interface HandlerFactory {
-        /// Called when it is clear that the connection may come in.
+        /// Returns the next handler. Called once the connection is admitted.
         ///
-        /// @param session null without TLS
+        /// @param session the TLS session, or null without TLS
         ChannelHandler handler(@Nullable SSLSession session);
     }
 
@@ -59,7 +59,7 @@ final class TlsDetector extends ByteToMessageDecoder {
         this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
     }
 
-    /// The first handler of a new connection.
+    /// Returns the first handler for a new connection.
     static ChannelHandler of(
             ListenerSecurity listenerSecurity,
             ListenerContext lines,
@@ -93,7 +93,7 @@ final class TlsDetector extends ByteToMessageDecoder {
         deadline.stop();
         var pipeline = ctx.pipeline();
         if (in.getByte(in.readerIndex()) == HANDSHAKE) {
-            // Nothing is computed for those who were cut off while they waited for it: others wait behind them.
+            // Skip the handshake tasks of connections that closed while queued, so that they do not delay others.
             Executor whileOpen = task -> lines.handshakes().execute(() -> {
                 if (ctx.channel().isOpen()) {
                     task.run();
@@ -104,7 +104,7 @@ final class TlsDetector extends ByteToMessageDecoder {
             var verifier = new ClientCertVerifier(tls, lines.endpoint(), ServerNames.requested(in), handlerFactory);
             pipeline.addAfter(ctx.name(), null, verifier);
             pipeline.addAfter(ctx.name(), null, handler);
-            pipeline.remove(this); // hands on what it has read
+            pipeline.remove(this); // forwards the buffered bytes
         } else if (clear == ListenerSecurity.Clear.SERVED) {
             pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
             pipeline.remove(this);
@@ -133,6 +133,6 @@ final class TlsDetector extends ByteToMessageDecoder {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        var _ = ctx.close(); // broken before it said anything
+        var _ = ctx.close(); // the connection failed before its first byte
     }
 }

@@ -6,7 +6,7 @@
 ///
 /// Client and peer ports are bound before the member starts, so an address in use is detected before anything is
 /// written to disk. Connections wait at a [dev.cetera.net.ConnectionGate] until the member can serve them; until then,
-/// peers are served by [dev.cetera.http.HttpRouter#early].
+/// HTTP requests from peers follow the [MuxListener.StartupPolicy].
 @NullMarked
 package dev.cetera.listener;
 

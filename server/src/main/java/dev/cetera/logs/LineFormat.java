@@ -14,8 +14,8 @@ import java.util.logging.LogRecord;
 /// The systemd journal adds its own timestamps and reads the level from the start of the line, so its format is
 /// `<6>etcdserver: message`. Immutable.
 final class LineFormat extends Formatter {
-    /// What one record may fill, prefixes and all: a line break is one character to whoever chose the text, and a
-    /// whole prefix here.
+    /// The maximum formatted size of a record. It includes the prefixes, because each newline in untrusted text
+    /// expands to a whole prefix.
     private static final int MAX_CHARS = 64 * 1024;
 
     private final Function<LogRecord, String> beginning;

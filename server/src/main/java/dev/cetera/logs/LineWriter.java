@@ -19,10 +19,11 @@ import java.util.logging.LogRecord;
 /// Writes records on a dedicated "log" thread, so that a slow terminal or a full pipe never blocks the caller. When the
 /// queue is full, records are dropped, and their number is reported with the next line written. Thread-safe.
 final class LineWriter extends Handler {
-    /// Enough for the burst of a start or an election; at a hundred bytes a line under a megabyte.
+    /// The queue capacity. It absorbs the burst of a startup or an election, and takes under a megabyte at 100
+    /// bytes a line.
     private static final int QUEUE = 8192;
 
-    /// Stands for the origin of a record while the format has no use for it.
+    /// A placeholder origin for records whose format does not show the caller.
     private final Throwable noOrigin = new Throwable();
 
     private sealed interface Item {
@@ -53,7 +54,7 @@ final class LineWriter extends Handler {
         this.thread = Thread.ofPlatform().name("log").daemon(true).start(() -> work(hold));
     }
 
-    /// Sets the format of all lines that are not written yet.
+    /// Sets the format of all lines that have not been written yet.
     void format(Format next) {
         format = next;
         released.countDown();
@@ -70,7 +71,7 @@ final class LineWriter extends Handler {
         }
     }
 
-    /// Waits until what was logged before has been written, at most two seconds.
+    /// Waits up to two seconds for all earlier records to be written.
     @Override
     public void flush() {
         if (Thread.currentThread() == thread) {
@@ -103,7 +104,7 @@ final class LineWriter extends Handler {
                 write(batch);
             }
         } catch (InterruptedException _) {
-            // Only the end of the process interrupts this thread.
+            // This thread is interrupted only when the process exits.
         }
     }
 
@@ -126,7 +127,8 @@ final class LineWriter extends Handler {
         flushes.forEach(CountDownLatch::countDown);
     }
 
-    /// A failing output loses its lines. The failure is reported once on standard error, as zap does.
+    /// Writes to one output, dropping the lines if that fails. As in zap, the failure is reported on standard
+    /// error, here only once until the output recovers.
     private void write(LogOutput output, List<LogOutput.Line> lines) {
         try {
             output.write(lines);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// A package's logger with all of etcd's levels. Messages are logged verbatim, without parameter substitution.
 /// Thread-safe.
 public final class Log {
-    /// Enough to know a name again.
+    /// The number of characters logged of a client-supplied name, enough to recognize it.
     private static final int MAX_SHOWN = 128;
 
     private static volatile String prefix = "";
@@ -18,7 +18,7 @@ public final class Log {
         this.logger = logger;
     }
 
-    /// The logger of one of etcd's packages, `etcdserver/api/v3rpc` say.
+    /// Returns the logger for an etcd package, such as `etcdserver/api/v3rpc`.
     public static Log of(String etcdPackage) {
         return new Log(Logger.getLogger(prefix + etcdPackage));
     }
@@ -29,7 +29,7 @@ public final class Log {
         prefix = name + ".";
     }
 
-    /// A name or a key that a client chose, as lines show it: no more than its beginning, and no line break.
+    /// Sanitizes a client-supplied name or key for logging by truncating it and replacing control characters.
     public static String shown(String chosen) {
         var beginning = chosen.length() <= MAX_SHOWN ? chosen : chosen.substring(0, MAX_SHOWN) + "...";
         return beginning.replaceAll("\\p{Cc}", "?");
@@ -77,7 +77,7 @@ public final class Log {
         return logger.isLoggable(LogLevel.DEBUG.level());
     }
 
-    /// For those who know only the JDK's levels.
+    /// Logs at a [System.Logger] level.
     public void log(System.Logger.Level level, String text) {
         log(LogLevel.of(level.getSeverity()), text);
     }

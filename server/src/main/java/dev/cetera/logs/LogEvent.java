@@ -6,7 +6,7 @@ import dev.cetera.golang.GoJson;
 /// The message and fields of a line in the structured format, where they differ from its text in etcd 3.3's format.
 /// Immutable.
 public final class LogEvent {
-    /// Keeps a line with several long fields near the limit of a text line.
+    /// The maximum length of a field, which keeps a line with several long fields close to the limit for a text line.
     private static final int MAX_FIELD_CHARS = 16 * 1024;
 
     private final String message;

@@ -23,7 +23,7 @@ public enum LogLevel {
         }
     }
 
-    @SuppressWarnings("ImmutableEnumChecker") // a Level has final fields only
+    @SuppressWarnings("ImmutableEnumChecker") // Level has only final fields
     private final Level level;
 
     private final char letter;
@@ -39,17 +39,17 @@ public enum LogLevel {
         return level;
     }
 
-    /// The letter in a line.
+    /// Returns the letter that identifies this level in the text format.
     char letter() {
         return letter;
     }
 
-    /// syslog's number for it.
+    /// Returns the syslog priority.
     int priority() {
         return priority;
     }
 
-    /// By a level's number, which is the same in java.util.logging and [System.Logger].
+    /// Returns the level for a numeric value, which is the same in `java.util.logging` and [System.Logger].
     static LogLevel of(int number) {
         for (var known : values()) {
             if (number >= known.level.intValue()) {
@@ -59,7 +59,7 @@ public enum LogLevel {
         return TRACE;
     }
 
-    /// By name, by first letter, or by number (0 is ERROR, 5 is TRACE), in any case; null for anything else.
+    /// Parses a case-insensitive name, first letter or number (0 is ERROR, 5 is TRACE). Returns null for anything else.
     public static @Nullable LogLevel parse(String text) {
         return switch (text.toUpperCase(Locale.ROOT)) {
             case "CRITICAL", "C" -> CRITICAL;

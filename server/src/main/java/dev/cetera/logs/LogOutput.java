@@ -10,14 +10,14 @@ import java.util.List;
 public interface LogOutput {
     /// A formatted record.
     ///
-    /// @param priority its syslog priority
-    /// @param text     ends with a line break
+    /// @param priority the syslog priority
+    /// @param text the text, including the trailing newline
     record Line(int priority, String text) {}
 
     /// Writes and flushes the lines. After a failure it is called again with the next lines.
     void write(List<Line> lines) throws IOException;
 
-    /// Returns an output that writes each batch to a stream at once.
+    /// Returns an output that writes each batch to a stream in a single call.
     static LogOutput of(OutputStream out) {
         return lines -> {
             var text = new StringBuilder();

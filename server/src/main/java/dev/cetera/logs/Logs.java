@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /// The process-wide log configuration, installed once by the server program. Thread-safe.
 public final class Logs {
-    /// What the libraries below say, as their users and not etcd's would read it: only their own failures.
+    /// Library loggers whose messages are irrelevant to etcd operators. Only their errors are logged, unless debug
+    /// logging is on.
     private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
-    /// What the JDK would add to every start and end at the level DEBUG.
+    /// JDK loggers, which would add noise to every startup and shutdown at DEBUG level.
     private static final List<String> JDK = List.of("java", "javax", "jdk", "sun");
 
     private final LineWriter writer;
-    /// Levels belong to logger objects, which the log manager holds weakly: these keep them.
+    /// Strong references to the configured loggers. The log manager holds loggers weakly, so their levels would
+    /// otherwise be lost.
     final Set<Logger> kept = new HashSet<>();
 
     private Logs(LineWriter writer) {
@@ -34,7 +36,7 @@ public final class Logs {
         JOURNAL
     }
 
-    /// The form of a line.
+    /// The log line format.
     public enum Format {
         /// etcd 3.3's format.
         TEXT,
@@ -44,9 +46,9 @@ public final class Logs {
         CONSOLE
     }
 
-    /// Replaces whatever handlers the root logger has.
+    /// Replaces the root logger's handlers with one that writes the text format.
     ///
-    /// @param out where the lines go
+    /// @param out the destination of the lines
     public static Logs install(OutputStream out, Reader reader) {
         return install(List.of(LogOutput.of(out)), reader, Format.TEXT, Duration.ZERO);
     }
@@ -67,12 +69,12 @@ public final class Logs {
         return logs;
     }
 
-    /// Sets the format, also of the lines that are held.
+    /// Sets the format, including for buffered lines.
     public void format(Format format) {
         writer.format(format);
     }
 
-    /// Sets the level of everything that has none of its own.
+    /// Sets the level of all loggers without a level of their own.
     public synchronized void level(LogLevel level) {
         Logger.getLogger("").setLevel(level.level());
         boolean debug = level.level().intValue() <= LogLevel.DEBUG.level().intValue();
@@ -82,9 +84,9 @@ public final class Logs {
         }
     }
 
-    /// Sets levels by package, `etcdserver=WARNING,raft=DEBUG`; `*` stands for all.
+    /// Sets levels by package, such as `etcdserver=WARNING,raft=DEBUG`; `*` sets the default level.
     ///
-    /// @return why nothing was set, or null
+    /// @return an error message if the text is invalid, in which case nothing is set, or null
     public synchronized @Nullable String packageLevels(String text) {
         record Setting(String name, LogLevel level) {}
         var settings = new ArrayList<Setting>();
@@ -115,7 +117,7 @@ public final class Logs {
         return logger;
     }
 
-    /// Waits a moment for what was logged to be written.
+    /// Waits briefly for pending lines to be written.
     public void flush() {
         writer.flush();
     }

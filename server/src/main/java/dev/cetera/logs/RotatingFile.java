@@ -29,10 +29,10 @@ public final class RotatingFile implements LogOutput {
     private static final Log LOG = Log.of("log");
     private static final String GZIP = ".gz";
 
-    /// When to rotate, and what to retain.
+    /// The rotation and retention policy.
     ///
-    /// @param maxAge     of old files; zero means no limit
-    /// @param maxBackups the number of old files; 0 means no limit
+    /// @param maxAge the maximum age of old files; zero means no limit
+    /// @param maxBackups the maximum number of old files; 0 means no limit
     public record Policy(long maxBytes, Duration maxAge, long maxBackups, boolean compress) {}
 
     private record Backup(Path path, Instant time) {}
@@ -50,7 +50,7 @@ public final class RotatingFile implements LogOutput {
 
     /// Opens the file for appending, and creates its directory if necessary.
     ///
-    /// @param clock   its zone is that of the names of old files
+    /// @param clock supplies the time and time zone for the names of old files
     /// @param cleaner deletes and compresses old files, which may take seconds
     public RotatingFile(Path path, Policy policy, Clock clock, Executor cleaner) throws IOException {
         this.path = path.toAbsolutePath();
@@ -100,7 +100,7 @@ public final class RotatingFile implements LogOutput {
     }
 
     private void rotate() throws IOException {
-        // Two rotations in one millisecond need two names.
+        // Keep the names distinct if two rotations fall in the same millisecond.
         lastRotation = Instant.ofEpochMilli(Math.max(clock.millis(), lastRotation.toEpochMilli() + 1));
         if (Files.exists(path)) {
             Files.move(path, path.resolveSibling(stem + stamp.format(lastRotation) + extension));
@@ -139,7 +139,7 @@ public final class RotatingFile implements LogOutput {
         return backups;
     }
 
-    /// Returns null if the name is not that of an old log file.
+    /// Returns the rotation time in a file name, or null if the name is not that of an old log file.
     private @Nullable Instant rotationTime(String name) {
         var suffix = name.endsWith(extension + GZIP) ? extension + GZIP : extension;
         if (!name.startsWith(stem) || !name.substring(stem.length()).endsWith(suffix)) {
@@ -152,7 +152,7 @@ public final class RotatingFile implements LogOutput {
         }
     }
 
-    /// The original stays until the archive is complete.
+    /// Compresses a file, keeping the original until the archive is complete.
     private static void compress(Path file) throws IOException {
         var partial = Path.of(file + GZIP + ".tmp");
         Files.deleteIfExists(partial);

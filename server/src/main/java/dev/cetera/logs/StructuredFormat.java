@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /// A record is always one line. Immutable.
 final class StructuredFormat {
     private static final int MAX_CHARS = 32 * 1024;
-    /// The only logger that etcd names.
+    /// The only logger whose name etcd includes in its output.
     private static final String RAFT = "raft";
     private static final List<String> LOGGING_CLASSES = List.of(Log.class.getName(), LineWriter.class.getName());
 
@@ -28,7 +28,7 @@ final class StructuredFormat {
 
     /// Formats a JSON line.
     ///
-    /// @param origin created where the record was logged
+    /// @param origin a throwable created at the logging call site
     String json(LogRecord record, Throwable origin) {
         var event = event(record);
         return "{\"level\":\"" + level(record) + "\",\"ts\":\"" + time.format(record.getInstant()) + '"'
@@ -87,7 +87,8 @@ final class StructuredFormat {
                 + frame.getLineNumber();
     }
 
-    /// The record's exception or, from level error, the stack of the call.
+    /// Returns the `stacktrace` field: the record's exception or, at error level and above, the caller's stack.
+    /// Otherwise empty.
     private static String stackTrace(LogRecord record, Throwable origin) {
         var thrown = record.getThrown();
         var trace = new StringWriter();
@@ -107,7 +108,8 @@ final class StructuredFormat {
                 : text.substring(0, maxChars) + "... (truncated, the full text has " + text.length() + " characters)";
     }
 
-    /// Quotes as zap does. Unlike Go's JSON encoder it leaves `<`, `>` and `&` alone, so that searches find them.
+    /// Quotes a string as zap does. Unlike Go's JSON encoder, it does not escape `<`, `>` and `&`, so they remain
+    /// searchable.
     static String quote(String text, int maxChars) {
         var shown = cut(text, maxChars);
         var out = new StringBuilder("\"");

@@ -9,9 +9,11 @@ import org.jspecify.annotations.Nullable;
 /// `listen tcp 127.0.0.1:2379: bind: address already in use`.
 public final class BindFailure extends IOException {
     private static final long serialVersionUID = 1;
-    /// `bind(..) failed with error(-98): Address already in use`, as the native transport says it.
+    /// Matches the native transport's message, such as `bind(..) failed with error(-98): Address already in use`.
     private static final Pattern NATIVE = Pattern.compile(".*error\\(-?\\d+\\): (.*)");
 
+    /// Creates the exception for an address.
+    ///
     /// @param network `tcp` or `unix`
     public BindFailure(String network, String address, Throwable cause) {
         super("listen " + network + " " + address + ": bind: " + reason(cause), cause);

@@ -15,7 +15,7 @@ public final class ConnectionDeadline {
         this.millis = millis;
     }
 
-    /// Starts afresh.
+    /// Starts or restarts the timer.
     public void start(ChannelHandlerContext ctx) {
         stop();
         stopped = false;
@@ -28,7 +28,7 @@ public final class ConnectionDeadline {
                         TimeUnit.MILLISECONDS);
     }
 
-    /// Starts when the connection is let in, unless it was stopped before.
+    /// Starts the timer when the gate opens, unless it has been stopped by then.
     public void startWhenOpen(ConnectionGate gate, ChannelHandlerContext ctx) {
         gate.whenOpen(ctx.channel(), () -> {
             if (!stopped && !ctx.isRemoved()) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 /// Holds connections until the member can serve them: they are accepted but not read. Connections that close in the
 /// meantime are not retained. Guarded by its own lock.
 public final class ConnectionGate {
-    /// What the connections do when it opens.
+    /// The tasks to run for each connection when the gate opens.
     @GuardedBy("this")
     private final Map<Channel, List<Runnable>> waiting = new HashMap<>();
 
@@ -36,7 +36,7 @@ public final class ConnectionGate {
         all.forEach((connection, its) -> its.forEach(connection.eventLoop()::execute));
     }
 
-    /// Called on the channel's event loop while its pipeline is built.
+    /// Suspends reading until the gate opens. Called on the channel's event loop while its pipeline is built.
     public void hold(Channel connection) {
         if (!isOpen()) {
             connection.config().setAutoRead(false);
@@ -44,7 +44,7 @@ public final class ConnectionGate {
         }
     }
 
-    /// Runs something on the connection's event loop as soon as this is open, unless the connection has ended by then.
+    /// Runs a task on the connection's event loop once the gate is open, unless the connection closes while waiting.
     public void whenOpen(Channel connection, Runnable what) {
         if (!waits(connection, what)) {
             connection.eventLoop().execute(what);

@@ -32,51 +32,51 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final Log LOG = Log.of("embed");
 
-    /// As many as etcd sets aside.
+    /// The number of file descriptors that etcd reserves.
     private static final long RESERVED = 150;
 
-    /// Of these, for members.
+    /// The number of reserved descriptors that inbound peer connections may use.
     private static final long FOR_MEMBERS = 50;
 
-    /// Files that an event loop has for itself, on Linux.
+    /// The number of file descriptors that each event loop uses on Linux.
     private static final long FILES_PER_LOOP = 3;
 
-    /// An idle connection uses about a sixth of this.
+    /// The heap budget per connection. An idle connection uses about a sixth of it.
     private static final long HEAP_PER_CONNECTION = 64 << 10;
 
-    /// What each connection has to ask for something, even then.
+    /// The time that a connection has to send its first request before it can be evicted.
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long LOOK_AGAIN_MILLIS = 250;
 
-    /// One in so many connections is closed at a time.
+    /// Each eviction pass closes about one in this many connections.
     private static final int PORTION = 8;
 
-    /// Where a connection is counted.
+    /// The counter that tracks a connection.
     private static final AttributeKey<Count> COUNTED = AttributeKey.valueOf(ConnectionLimit.class, "counted");
 
     private final long most;
     private final Count count;
     private final AtomicBoolean said = new AtomicBoolean();
 
-    /// Of all the limits that look at the same process.
+    /// The connection count shared by the limits of one process.
     private static final class Count {
         @GuardedBy("this")
         private long open;
 
-        /// Listening channels that take no more, and below how many they do again.
+        /// The paused listening channels, each with the count below which it resumes accepting.
         @GuardedBy("this")
         private final Map<Channel, Long> paused = new HashMap<>();
 
-        /// Listening channels for which [#makeRoom] is still to look again.
+        /// The listening channels for which [#makeRoom] is running or scheduled.
         @GuardedBy("this")
         private final Set<Channel> looking = new HashSet<>();
 
-        /// Connections that have not asked for anything, and since when they are there, in this order.
+        /// The connections that have not sent a request, with their accept times, oldest first.
         @GuardedBy("this")
         private final Map<Channel, Long> silent = new LinkedHashMap<>();
 
-        /// False when the listening channel takes no more for now.
+        /// Counts a new connection. Returns false if the limit is reached and its listening channel is paused.
         boolean enter(Channel connection, long most) {
             var listening = connection.parent();
             synchronized (this) {
@@ -100,7 +100,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             return listening.eventLoop().ticker().nanoTime();
         }
 
-        /// Closes some that are silent, and again a little later, until the channel takes connections again.
+        /// Closes the oldest connections that have not sent a request, and reschedules itself until the channel
+        /// resumes accepting.
         private void makeRoom(Channel listening) {
             var longest = new ArrayList<Channel>();
             synchronized (this) {
@@ -150,7 +151,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         this(most, new Count());
     }
 
-    /// As far as the system lets this process go.
+    /// Returns the limit that the process's open-file limit and heap size allow.
     static ConnectionLimit ofProcess() {
         var system = ManagementFactory.getOperatingSystemMXBean();
         long reserved = reserved(Runtime.getRuntime().availableProcessors());
@@ -160,18 +161,18 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         return new ConnectionLimit(Math.min(byFiles, Runtime.getRuntime().maxMemory() / HEAP_PER_CONNECTION));
     }
 
-    /// Files that are not for others' connections. Each processor has an event loop, one more is for members, and
-    /// one accepts.
+    /// Returns the number of descriptors that are unavailable to client connections. There is one event loop per
+    /// processor, one for peers and one acceptor.
     static long reserved(int processors) {
         return RESERVED + FILES_PER_LOOP * (processors + 2L);
     }
 
-    /// The same for members, counting the same connections.
+    /// Returns the higher limit for peers, which shares this limit's count.
     ConnectionLimit higher() {
         return new ConnectionLimit(most + FOR_MEMBERS, count);
     }
 
-    /// For a process that opens one outgoing connection for each that it accepts.
+    /// Returns the limit for a process that opens one outgoing connection for each one that it accepts.
     ConnectionLimit halved() {
         return new ConnectionLimit(Math.max(1, most / 2));
     }
@@ -182,7 +183,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         ctx.fireChannelRead(accepted);
     }
 
-    /// Counts a connection until it ends. The listening channel, its parent, takes no more when it was the last.
+    /// Counts a connection until it closes. If it reaches the limit, its listening channel stops accepting.
     void enter(Channel connection) {
         connection.attr(COUNTED).set(count);
         if (!count.enter(connection, most) && said.compareAndSet(false, true)) {
@@ -191,7 +192,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         var _ = connection.closeFuture().addListener(_ -> count.leave(connection));
     }
 
-    /// Somebody has asked for something on a connection, in full: it stays for as long as its client likes.
+    /// Records that a connection has sent a complete request, which exempts it from eviction.
     public static void asked(Channel connection) {
         var counted = connection.attr(COUNTED).get();
         if (counted != null) {

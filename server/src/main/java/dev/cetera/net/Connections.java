@@ -27,7 +27,7 @@ public final class Connections {
         }
     }
 
-    /// Closes the socket and bypasses all handlers, which would shut down gracefully or wait.
+    /// Closes the socket directly, bypassing handlers that would shut down gracefully or wait.
     public static void abort(Channel connection) {
         var first = connection.pipeline().firstContext();
         if (first != null) {
@@ -35,7 +35,7 @@ public final class Connections {
         }
     }
 
-    /// The remote end as `address:port`, for log messages.
+    /// Returns the remote address as `address:port`, for log messages.
     public static String remoteAddress(Channel channel) {
         return channel.remoteAddress() instanceof InetSocketAddress address
                 ? NetUtil.toSocketAddressString(address)

@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
 public final class EventLoops implements AutoCloseable {
     private static final long IDLE_SECONDS = 60;
 
-    /// Connections that a loop looks after before it asks again which need it. Thousands may be closed at once,
-    /// and are not to keep the others waiting until the last of them is done with.
+    /// The maximum number of events handled per poll, so that thousands of connections closing at once do not
+    /// starve the others.
     private static final int MOST_EVENTS = 128;
 
     private final EventLoopGroup acceptors;
@@ -93,7 +93,8 @@ public final class EventLoops implements AutoCloseable {
         return loops;
     }
 
-    /// For handshakes. A connection has one task at a time there, so connections bound the queue.
+    /// Creates a pool for TLS handshake tasks. Each connection has at most one task queued, so the connection limit
+    /// bounds the queue.
     private static ThreadPoolExecutor threads(String name, int threads) {
         var pool = new ThreadPoolExecutor(
                 threads,
@@ -106,17 +107,18 @@ public final class EventLoops implements AutoCloseable {
         return pool;
     }
 
-    /// A transport with one event loop a processor for clients: nothing on them blocks, so more would only switch.
+    /// Creates event loops on the best available transport, with one client loop per processor. They never block,
+    /// so more would only add context switches.
     public static EventLoops best() {
         return best(ConnectionLimit.ofProcess());
     }
 
-    /// The same for a proxy that opens one outgoing connection for each that it accepts.
+    /// As [#best()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
         return best(ConnectionLimit.ofProcess().halved());
     }
 
-    /// As above, for other connections than the process may have.
+    /// As [#best()], with the given connection limit.
     static EventLoops best(ConnectionLimit limit) {
         int threads = Runtime.getRuntime().availableProcessors();
         return Epoll.isAvailable()
@@ -142,23 +144,23 @@ public final class EventLoops implements AutoCloseable {
         return acceptors;
     }
 
-    /// For connections of clients.
+    /// Returns the event loops for client connections.
     public EventLoopGroup workers() {
         return workers;
     }
 
-    /// For connections from and to other members, which would take this one for gone if a heartbeat had to wait
-    /// until thousands of clients have had their turn.
+    /// Returns the event loop for peer connections. It is separate so that heartbeats do not queue behind thousands
+    /// of clients, which would make this member appear down.
     public EventLoopGroup members() {
         return members;
     }
 
-    /// Of an address to listen at, a socket's file or an internet address.
+    /// Returns the server channel type for a TCP or Unix socket address.
     public Class<? extends ServerChannel> channelType(SocketAddress address) {
         return address instanceof InetSocketAddress ? channelType : fileChannelType;
     }
 
-    /// Of connections that this member opens.
+    /// Returns the channel type for outgoing TCP connections.
     public Class<? extends Channel> outgoingType() {
         return outgoingType;
     }
@@ -168,30 +170,29 @@ public final class EventLoops implements AutoCloseable {
         source = new InetSocketAddress(address, 0);
     }
 
-    /// The local address of connections that this member opens, or null to let the system choose.
+    /// Returns the local address of outgoing connections, or null to let the system choose.
     public @Nullable InetSocketAddress source() {
         return source;
     }
 
-    /// `SO_REUSEPORT`, for channels of this transport.
+    /// Returns this transport's `SO_REUSEPORT` option.
     public static ChannelOption<Boolean> reusePort() {
         return Epoll.isAvailable()
                 ? UnixChannelOption.SO_REUSEPORT
                 : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT);
     }
 
-    /// Of connections that this member opens to a socket's file.
+    /// Returns the channel type for outgoing Unix socket connections.
     public Class<? extends Channel> outgoingFileType() {
         return outgoingFileType;
     }
 
-    /// The address of a socket's file.
+    /// Returns this transport's address for a Unix socket path.
     public SocketAddress file(String path) {
         return Epoll.isAvailable() ? new DomainSocketAddress(path) : UnixDomainSocketAddress.of(path);
     }
 
-    /// When silent internet connections are probed, and how often: options in seconds, for channels of this
-    /// transport.
+    /// Returns this transport's options for the TCP keepalive idle time and probe interval, both in seconds.
     public static List<ChannelOption<Integer>> probing() {
         return Epoll.isAvailable()
                 ? List.of(EpollChannelOption.TCP_KEEPIDLE, EpollChannelOption.TCP_KEEPINTVL)
@@ -200,29 +201,29 @@ public final class EventLoops implements AutoCloseable {
                         NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL));
     }
 
-    /// For what TLS has to compute in a handshake, a millisecond or more at a time: on an event loop it would
-    /// hold up everybody else there.
+    /// Returns the executor for TLS handshake tasks, which take a millisecond or more each and would stall an event
+    /// loop.
     public Executor handshakes() {
         return handshakes;
     }
 
-    /// The same for connections from and to other members: without them clients that come back all at once could
-    /// ask for nothing.
+    /// Returns the executor for the TLS handshake tasks of peer connections. It is separate so that a client
+    /// reconnect storm cannot delay the peer connections that serving those clients requires.
     public Executor membersHandshakes() {
         return membersHandshakes;
     }
 
-    /// Of the connections of all ports, as far as those for others than members are concerned.
+    /// Returns the limit for non-peer ports, which counts the connections of all ports.
     public ConnectionLimit limit() {
         return limit;
     }
 
-    /// The same for ports of members, which may still come when no others may.
+    /// Returns the limit for peer ports, which is higher so that peers can connect when clients cannot.
     public ConnectionLimit membersLimit() {
         return membersLimit;
     }
 
-    /// Bytes of answers that gRPC holds for their clients, on all ports.
+    /// Returns the number of response bytes that gRPC has buffered, across all ports.
     public AtomicLong unsent() {
         return unsent;
     }
@@ -249,7 +250,7 @@ public final class EventLoops implements AutoCloseable {
         }
     }
 
-    /// The thread of an event loop. Its round are all connections that have something to read.
+    /// An event loop thread. A batch is one pass over all readable connections.
     private static final class Worker extends FastThreadLocalThread implements BatchScope {
         /// Null until its first task has run.
         private @Nullable EventExecutor loop;
@@ -271,7 +272,7 @@ public final class EventLoops implements AutoCloseable {
             if (loop == null || loop.isShuttingDown()) {
                 what.run();
             } else {
-                loop.execute(what); // tasks have their turn when the connections have had theirs
+                loop.execute(what); // tasks run after the current pass over the connections
             }
         }
     }

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param tls the TLS configuration, or null for cleartext only
 public record ListenerSecurity(@Nullable ServerTls tls, Clear clear) {
-    /// What becomes of connections without TLS.
+    /// How cleartext connections are handled.
     public enum Clear {
         SERVED,
         REFUSED
     }
 
-    /// In the clear only.
+    /// Cleartext only.
     public static final ListenerSecurity NONE = new ListenerSecurity(null, Clear.SERVED);
 
     /// Combines two settings: serves TLS if either has it, and plaintext if either allows it.

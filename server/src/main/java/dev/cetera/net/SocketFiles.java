@@ -21,15 +21,15 @@ public final class SocketFiles {
 
     private SocketFiles() {}
 
-    /// As Go calls the address's network.
+    /// Returns Go's network name for the address, `tcp` or `unix`.
     public static String network(SocketAddress address) {
         return address instanceof InetSocketAddress ? "tcp" : "unix";
     }
 
-    /// Makes room for a socket: removes a socket's file at which nobody listens. (Binding itself would remove
-    /// whatever there is.)
+    /// Prepares a Unix socket address for binding by removing a stale socket file. Binding alone would delete any
+    /// file at the path.
     ///
-    /// @throws BindException when somebody listens there, or there is any other file
+    /// @throws BindException if a process is listening on the socket, or the path is another kind of file
     public static void prepare(SocketAddress address) throws IOException {
         var file = path(address);
         if (file == null || !Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

@@ -12,12 +12,12 @@ public final class TlsState {
 
     private TlsState() {}
 
-    /// Whether the connection is by TLS; its handshake is over by the time there is something to serve.
+    /// Returns whether the connection uses TLS. The handshake is complete before any request is served.
     public static boolean isOn(Channel channel) {
         return session(channel) != null;
     }
 
-    /// Null without TLS.
+    /// Returns the TLS session, or null without TLS.
     public static @Nullable SSLSession session(Channel channel) {
         return channel.attr(SESSION).get();
     }

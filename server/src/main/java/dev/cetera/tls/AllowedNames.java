@@ -5,10 +5,10 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The names of which the other side's certificate must have one. An empty list allows any. Immutable.
+/// The allowed names, one of which the remote certificate must have. An empty list allows any. Immutable.
 ///
-/// @param commonNames compared with the subject's common name
-/// @param hostnames   host names or IP addresses, matched against the subject alternative names
+/// @param commonNames names compared with the subject's common name
+/// @param hostnames host names or IP addresses, matched against the subject alternative names
 public record AllowedNames(List<String> commonNames, List<String> hostnames) {
     public static final AllowedNames ANY = new AllowedNames(List.of(), List.of());
 

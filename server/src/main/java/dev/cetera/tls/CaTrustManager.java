@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// Verifies the remote certificate during a handshake. It accepts either certificates that chain to a trusted CA and
 /// have the required common name, if one is set, or all certificates. Immutable.
 final class CaTrustManager extends X509ExtendedTrustManager {
-    /// Null accepts every certificate.
+    /// The chain verifier, or null to accept every certificate.
     private final @Nullable CertificateVerifier verifier;
 
-    /// The CAs that a certificate request names.
+    /// The CAs listed in the TLS certificate request.
     private final List<X509Certificate> advertised;
 
     private final AllowedNames names;
@@ -57,7 +57,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         return all;
     }
 
-    /// For members whose certificates nobody signed.
+    /// Returns a trust manager that accepts every certificate, for members with self-signed certificates.
     static CaTrustManager anybody() {
         return new CaTrustManager(null, List.of(), AllowedNames.ANY);
     }
@@ -95,15 +95,16 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    /// The server logs what it is told, and what etcd's members tell is `bad certificate`, whatever is wrong
-    /// with one. The JDK tells that of wrong signatures alone; a server of ours has no such choice.
+    /// Wraps a failure so that the JDK sends the `bad certificate` alert, which etcd members send for every
+    /// verification failure and which the server logs. The JDK sends it only for an invalid signature. This works
+    /// only on the client side.
     private static CertificateException bad(CertificateException refused) {
         var cause = new CertPathValidatorException(
                 refused.getMessage(), refused, null, -1, CertPathValidatorException.BasicReason.INVALID_SIGNATURE);
         return new CertificateException(refused.getMessage(), cause);
     }
 
-    // Only engines are used here.
+    // Only the SSLEngine overloads are used.
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
@@ -127,7 +128,8 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         throw new CertificateException("verification requires an SSLEngine");
     }
 
-    /// A client with several certificates chooses by these names. As in Go, the system's CAs are not named.
+    /// Returns the CAs by which a client with several certificates selects one. As in Go, the system's CAs are not
+    /// listed.
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return advertised.toArray(X509Certificate[]::new);

@@ -13,7 +13,8 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         chain = List.copyOf(chain);
     }
 
-    /// From PEM files. The key may be in the forms that Go takes: PKCS#8, PKCS#1 (RSA) or SEC 1 (EC).
+    /// Reads a chain and its key from PEM files. The key may be in any encoding that Go accepts: PKCS#8, PKCS#1
+    /// (RSA) or SEC 1 (EC).
     static CertifiedKey read(String certificateFile, String keyFile) throws TlsException {
         if (certificateFile.isEmpty() || keyFile.isEmpty()) {
             throw new TlsException(

@@ -20,7 +20,7 @@ public final class ClientTls {
     private final AllowedNames names;
     private final String serverName;
 
-    /// Null while a side without files has not been used: looking for the system's authorities takes a while.
+    /// Loaded on first use if no files are configured, because loading the system's CAs is slow.
     @GuardedBy("this")
     private @Nullable ReloadingFiles<Material> material;
 
@@ -37,14 +37,13 @@ public final class ClientTls {
         this.serverName = serverName;
     }
 
-    /// Reads the files. A side without a certificate shows none; one without authorities trusts the system's.
+    /// Loads the TLS files. Without a certificate none is presented, and without CA files the system's CAs are
+    /// trusted.
     ///
-    /// @param side       whose certificate is shown and whose authorities are trusted; one whose certificate
-    ///                   was made by this program trusts everybody, since nobody else vouches for such
-    ///                   certificates
-    /// @param names      of which the other side's certificate must have one
-    /// @param serverName the host name that others' certificates must name, instead of the one in their URL;
-    ///                   empty for that
+    /// @param side the certificate to present and the CAs to trust; with auto TLS every certificate is trusted,
+    ///     because self-signed certificates have no CA
+    /// @param names the allowed names, one of which the server's certificate must have
+    /// @param serverName the host name to verify instead of the URL's host, or empty to use that host
     public static ClientTls open(Config.Tls side, TlsPolicy policy, AllowedNames names, String serverName)
             throws TlsException {
         var tls = new ClientTls(side, policy, names, serverName);
@@ -54,7 +53,7 @@ public final class ClientTls {
         return tls;
     }
 
-    /// Without files: no certificate is shown, and the system's authorities are trusted.
+    /// Returns an instance that presents no certificate and trusts the system's CAs.
     public static ClientTls withoutFiles() {
         return new ClientTls(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
@@ -104,9 +103,9 @@ public final class ClientTls {
         }
     }
 
-    /// For one new connection to a host: the other side must prove to be it.
+    /// Returns a handler for a new connection, which verifies the server's certificate against the host name.
     ///
-    /// @throws TlsException when the files could not be read
+    /// @throws TlsException if the files cannot be read
     public SslHandler newHandler(
             ByteBufAllocator allocator, Executor handshakes, String host, int port, long timeoutMillis)
             throws TlsException {
@@ -116,17 +115,17 @@ public final class ClientTls {
         return handler;
     }
 
-    /// For a gRPC channel.
+    /// Returns the context for gRPC channels.
     public SslContext forGrpc() throws TlsException {
         return now().grpc();
     }
 
-    /// For the JDK's HTTP client.
+    /// Returns the context for the JDK's HTTP client.
     public SSLContext forJdk() throws TlsException {
         return ((JdkSslContext) now().http()).context();
     }
 
-    /// What a gRPC channel to a host expects to find in its certificate.
+    /// Returns the name that a gRPC channel to `host` must find in the server's certificate.
     public String nameOf(String host) {
         return serverName.isEmpty() ? host : serverName;
     }

@@ -15,7 +15,7 @@ public final class CommonName {
         return certificates.isEmpty() ? "" : of(certificates.getFirst());
     }
 
-    /// Empty when there is none; the last one when there are several, as in Go.
+    /// Returns the common name, or an empty string if there is none. As in Go, the last of several wins.
     public static String of(X509Certificate certificate) {
         var name = "";
         try {

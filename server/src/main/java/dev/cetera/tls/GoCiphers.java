@@ -6,7 +6,7 @@ import java.util.Set;
 
 /// Maps the cipher suite names that etcd accepts to the JDK's. Stateless.
 final class GoCiphers {
-    /// In the order in which they are preferred where the operator has no wish.
+    /// The TLS 1.3 suites, in the default order of preference.
     static final List<String> TLS_13 =
             List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
@@ -36,7 +36,9 @@ final class GoCiphers {
 
     private GoCiphers() {}
 
-    /// @throws TlsException naming the first that etcd doesn't know
+    /// Validates cipher suite names.
+    ///
+    /// @throws TlsException for the first name that etcd does not accept
     static void check(List<String> wanted) throws TlsException {
         for (var name : wanted) {
             if (!KNOWN.contains(name.replace("CHACHA20_POLY1305_SHA256", "CHACHA20_POLY1305"))
@@ -50,8 +52,8 @@ final class GoCiphers {
         return '"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
-    /// In Java's names, in the order given; all good ones where none is wanted. Nothing is offered that the
-    /// Java runtime has not, or has turned off.
+    /// Returns the JDK's names of the suites in the given order, or the defaults if `wanted` is empty. Suites that
+    /// the runtime lacks or has disabled are omitted.
     static List<String> toOffer(List<String> wanted, Set<String> supported) throws TlsException {
         check(wanted);
         var names = new ArrayList<String>(wanted);

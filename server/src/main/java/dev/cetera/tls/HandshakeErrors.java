@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Describes handshake failures, with Go's error text where Go has one. Stateless.
 public final class HandshakeErrors {
-    /// Go accepts such a certificate. The JDK cannot parse it, and has no option for it.
+    /// The error for a certificate with an empty subject. Go accepts it, but the JDK cannot parse it and has no
+    /// option to allow it.
     static final String EMPTY_SUBJECT =
             "x509: certificate has an empty subject and no critical subjectAltName extension, "
                     + "which RFC 5280 and Java require; reissue it with a common name or with that extension marked critical";
@@ -76,9 +77,9 @@ public final class HandshakeErrors {
         return String.valueOf(failure.getMessage()).contains("subject field is empty");
     }
 
-    /// The line that etcd logs.
+    /// Returns etcd's log line for a rejected connection.
     ///
-    /// @param session as far as it came
+    /// @param session the possibly incomplete TLS session, or null
     public static String line(String remote, Throwable failed, String serverName, @Nullable SSLSession session) {
         var line = new StringBuilder("rejected connection from \"")
                 .append(remote)

@@ -15,7 +15,7 @@ final class HostsFile {
 
     private HostsFile() {}
 
-    /// Whether the JVM was told to resolve names from a file alone.
+    /// Returns whether the JVM is configured to resolve names only from a hosts file.
     static boolean replacesDns() {
         return System.getProperty(JDK_PROPERTY) != null;
     }
@@ -24,7 +24,7 @@ final class HostsFile {
         return names(Path.of(System.getProperty(JDK_PROPERTY, "/etc/hosts")), address);
     }
 
-    /// Empty if the file cannot be read.
+    /// Returns the names of `address` in `file`, or an empty list if the file cannot be read.
     static List<String> names(Path file, InetAddress address) {
         try {
             return Files.readAllLines(file, StandardCharsets.ISO_8859_1).stream()

@@ -29,7 +29,9 @@ final class PeerAddressVerifier {
         });
     }
 
-    /// @param lookup tells all names that an address leads to
+    /// Checks a certificate against the remote address.
+    ///
+    /// @param lookup returns all reverse DNS names of an address
     static void check(X509Certificate certificate, InetAddress remote, Function<InetAddress, List<String>> lookup)
             throws TlsException {
         var addresses = names(certificate, ADDRESS);
@@ -51,7 +53,7 @@ final class PeerAddressVerifier {
         }
     }
 
-    /// The subject's alternative names of one kind.
+    /// Returns the subject alternative names of one type.
     static List<String> names(X509Certificate certificate, int kind) {
         var names = new ArrayList<String>();
         try {
@@ -62,7 +64,7 @@ final class PeerAddressVerifier {
                 }
             }
         } catch (CertificateParsingException malformed) {
-            return List.of("malformed names"); // leads nowhere
+            return List.of("malformed names"); // matches no address
         }
         return names;
     }
@@ -83,7 +85,8 @@ final class PeerAddressVerifier {
         }
     }
 
-    /// Null when one of the names leads to the address.
+    /// Returns null if one of the names matches the address, and otherwise a possibly empty suffix for the error
+    /// message.
     private static @Nullable String whyNot(List<String> hosts, InetAddress remote) {
         var own = remote.getCanonicalHostName();
         var reason = "";
@@ -107,7 +110,7 @@ final class PeerAddressVerifier {
         return reason;
     }
 
-    /// Whether any of its names is one of those with `*.` in front.
+    /// Returns whether a reverse DNS name of `remote` matches one of the wildcard names.
     private static boolean isWithin(
             List<String> hosts, InetAddress remote, Function<InetAddress, List<String>> lookup) {
         var ends = hosts.stream()

@@ -27,7 +27,7 @@ record Pem(String type, byte[] der) {
     private static final Pattern BLOCK_START = Pattern.compile("(?=-----BEGIN )");
     private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) [^-\\r\\n]+-----");
 
-    /// More than the largest bundle of authorities in use.
+    /// The file size limit, which exceeds the largest CA bundle in use.
     private static final long MAX_FILE = 16 << 20;
 
     /// Returns all blocks in order. A damaged block is skipped, as in Go.
@@ -49,7 +49,7 @@ record Pem(String type, byte[] der) {
         }
     }
 
-    /// The certificates among them, in order.
+    /// Parses the certificate blocks, in order.
     static List<X509Certificate> certificates(String file, List<Pem> blocks) throws TlsException {
         var certificates = new ArrayList<X509Certificate>();
         for (var block : blocks) {
@@ -72,9 +72,9 @@ record Pem(String type, byte[] der) {
         }
     }
 
-    /// The bytes of a file.
+    /// Reads a file.
     ///
-    /// @throws TlsException in Go's words: `open FILE: no such file or directory`
+    /// @throws TlsException with Go's message, such as `open FILE: no such file or directory`
     static byte[] read(String file) throws TlsException {
         try {
             var path = Path.of(file);

@@ -14,12 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Caches a value loaded from files, and reloads it when one of them changes. If the reload fails, the failure is
 /// logged once and the previous value stays in use. A failed reload is retried even without a further change: a key
-/// file may appear before this member may read it, and a permission change alters neither its modification time nor its
-/// size. Guarded by itself.
+/// file may appear before this member can read it, and a permission change alters neither its modification time nor its
+/// size. Guarded by its own monitor.
 final class ReloadingFiles<T> {
     private static final Log LOG = Log.of("pkg/transport");
 
-    /// Between two attempts at the same change: every connection looks here, and others wait for its thread.
+    /// The minimum interval between retries of a failed reload. Every new connection triggers a check, on a thread
+    /// that other connections share.
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /// Loads the value from the files.
@@ -43,11 +44,11 @@ final class ReloadingFiles<T> {
     @GuardedBy("this")
     private T current;
 
-    /// What was wrong with the files when they were tried last; null when they are in use.
+    /// The error of the last reload, or null if it succeeded.
     @GuardedBy("this")
     private @Nullable String complaint;
 
-    /// When that was.
+    /// The time of the last failed reload.
     @GuardedBy("this")
     private long triedNanos;
 
@@ -59,7 +60,8 @@ final class ReloadingFiles<T> {
         current = loader.read();
     }
 
-    /// What the files hold now, or held when they could be read last. Costs a look at each file's attributes.
+    /// Returns the value from the current files, or the last value that loaded successfully. Each call reads every
+    /// file's attributes.
     synchronized T now() {
         var stamps = stamps();
         if (!stamps.equals(seen)) {
@@ -105,7 +107,7 @@ final class ReloadingFiles<T> {
             var attributes = Files.readAttributes(file, BasicFileAttributes.class);
             return new Fingerprint(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
         } catch (IOException absent) {
-            return null; // one that comes back is another one
+            return null; // a file that reappears counts as changed
         }
     }
 }

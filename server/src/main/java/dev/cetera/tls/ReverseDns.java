@@ -27,7 +27,7 @@ final class ReverseDns {
         }
     }
 
-    // JNDI is Java's only door to PTR records; it makes no objects of what a DNS server says.
+    // JNDI is the JDK's only API for PTR records, and its DNS provider does not deserialize objects from responses.
     @SuppressWarnings({"BanJNDI", "JdkObsolete"})
     private static List<String> pointers(InetAddress address) {
         var settings = new Hashtable<String, String>();
@@ -49,11 +49,11 @@ final class ReverseDns {
                 context.close();
             }
         } catch (NamingException e) {
-            return List.of(); // nobody knows any
+            return List.of(); // no PTR records are available
         }
     }
 
-    /// `1.0.0.127.in-addr.arpa`; of IPv6 each half of a byte counts.
+    /// Returns the PTR query name, such as `1.0.0.127.in-addr.arpa`. An IPv6 address has one label per nibble.
     static String question(byte[] address) {
         boolean v4 = address.length == 4;
         var name = new StringBuilder();

@@ -20,7 +20,7 @@ record RevocationList(Set<BigInteger> serials) {
         serials = Set.copyOf(serials);
     }
 
-    /// From a file of lists in PEM, or one in DER.
+    /// Reads a file with PEM-encoded lists or a single DER-encoded list.
     static RevocationList read(String file) throws TlsException {
         var bytes = Pem.read(file);
         var lists = Pem.blocks(bytes).stream()

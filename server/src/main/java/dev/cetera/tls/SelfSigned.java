@@ -50,10 +50,10 @@ public final class SelfSigned {
 
     private SelfSigned() {}
 
-    /// A side with a certificate of its own and nothing else, made now unless it is there.
+    /// Returns TLS settings with only a self-signed certificate, which is generated unless it already exists.
     ///
-    /// @param hosts names or addresses that it is for
-    /// @param years of a new certificate's validity, unsigned
+    /// @param hosts the host names or IP addresses that the certificate covers
+    /// @param years the validity of a new certificate in years, as an unsigned number
     public static Config.Tls in(Path directory, List<String> hosts, long years) throws TlsException {
         if (years == 0) {
             throw new TlsException("selfSignedCertValidity is invalid,it should be greater than 0");
@@ -136,7 +136,7 @@ public final class SelfSigned {
         }
     }
 
-    /// The form that Go writes and reads.
+    /// Encodes the private key in SEC 1 format, which Go reads and writes.
     private static byte[] sec1(KeyPair pair) throws IOException {
         var point = SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded())
                 .getPublicKeyData()

@@ -27,10 +27,10 @@ public final class ServerTls {
     /// The material for the next connection.
     private final Supplier<Material> current;
 
-    /// What is asked of a certificate beyond being from an authority. Immutable.
+    /// The requirements for a client certificate in addition to a trusted chain. Immutable.
     ///
-    /// @param names   of which it must have one
-    /// @param address whether it must name the address that its holder connects from
+    /// @param names the allowed names, one of which it must have
+    /// @param address whether it must match the remote address
     public record Rules(AllowedNames names, PeerAddress address) {
         public static final Rules NONE = new Rules(AllowedNames.ANY, PeerAddress.ANY);
     }
@@ -48,7 +48,7 @@ public final class ServerTls {
         this.rules = rules;
     }
 
-    /// Reads the files.
+    /// Loads the TLS files.
     public static ServerTls open(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
         var files = SslContexts.files(side);
         return new ServerTls(
@@ -71,12 +71,12 @@ public final class ServerTls {
                 SslContexts.revocations(side));
     }
 
-    /// Checks that a certificate and a key can be read and belong together.
+    /// Checks that a certificate and a key can be read and match each other.
     public static void checkFiles(String certificate, String key) throws TlsException {
         var _ = CertifiedKey.read(certificate, key);
     }
 
-    /// For one new connection. Its handshake runs where nothing waits for it.
+    /// Returns a handler for a new connection. Its handshake tasks run on `handshakes`, off the event loop.
     public SslHandler newHandler(
             ByteBufAllocator allocator, Protocols protocols, Executor handshakes, long timeoutMillis) {
         var now = current.get();
@@ -86,14 +86,14 @@ public final class ServerTls {
         return handler;
     }
 
-    /// Whether [#admit] may wait for an answer about a name.
+    /// Returns whether [#admit] may block on a DNS lookup.
     public boolean looksUpNames() {
         return rules.address() == PeerAddress.MUST_BE_NAMED;
     }
 
-    /// Looks at what the other side has shown, also when it took a session up again.
+    /// Verifies the client's certificates, including those of a resumed session.
     ///
-    /// @throws TlsException when it may not come in
+    /// @throws TlsException if the connection must be rejected
     public void admit(SSLSession session, SocketAddress remote) throws TlsException {
         var shown = shown(session);
         if (shown.isEmpty()) {
@@ -105,7 +105,8 @@ public final class ServerTls {
         }
     }
 
-    /// A resumed session skips the trust manager, although any certificate of its chain may have expired since.
+    /// Verifies the chain again, because a resumed session skips the trust manager and a certificate may have
+    /// expired since.
     private void checkChain(List<X509Certificate> chain) throws TlsException {
         var material = current.get();
         try {
@@ -116,7 +117,7 @@ public final class ServerTls {
         material.revocations().check(chain);
     }
 
-    /// The certificates that the other side has shown, its own first.
+    /// Returns the remote certificate chain, leaf first, or an empty list if none was presented.
     static List<X509Certificate> shown(SSLSession session) {
         try {
             Certificate[] certificates = session.getPeerCertificates();

@@ -33,7 +33,7 @@ final class SslContexts {
                 Protocol.ALPN, SelectorFailureBehavior.NO_ADVERTISE, SelectedListenerFailureBehavior.ACCEPT, protocols);
     }
 
-    /// Whether others must show a certificate.
+    /// Returns whether clients must present a certificate.
     static boolean demandsCertificates(Config.Tls side) {
         return side.demand() || !side.authority().isEmpty();
     }
@@ -44,7 +44,7 @@ final class SslContexts {
                 .toList();
     }
 
-    /// Every file that this side is made of.
+    /// Returns all files that the settings refer to.
     static List<String> files(Config.Tls side) {
         var files = new ArrayList<>(authorities(side));
         Stream.of(side.certificate(), side.key(), side.revoked())
@@ -88,7 +88,7 @@ final class SslContexts {
         });
     }
 
-    /// For raft's own requests, which are HTTP/1.1 and don't say so.
+    /// Returns a client context for the Raft transport, which uses HTTP/1.1 without ALPN.
     static SslContext client(SslContextBuilder builder, TlsPolicy policy) throws TlsException {
         return build(builder.applicationProtocolConfig(ApplicationProtocolConfig.DISABLED), policy);
     }

@@ -11,15 +11,15 @@ import java.util.Map;
 final class SystemRoots {
     private SystemRoots() {}
 
-    /// Empty when there is no such file.
+    /// Returns the CAs in the first readable bundle, or an empty list if there is none.
     ///
-    /// @param environment in which `SSL_CERT_FILE` may name another one
+    /// @param environment the variables, in which `SSL_CERT_FILE` may name a different bundle
     static List<X509Certificate> of(Map<String, String> environment) {
         for (var bundle : GoCaBundles.candidates(environment)) {
             try {
                 return certificates(bundle, Pem.blocks(Pem.read(bundle)));
             } catch (TlsException absent) {
-                // the next one may be there
+                // Try the next bundle.
             }
         }
         return List.of();
@@ -31,7 +31,7 @@ final class SystemRoots {
             try {
                 certificates.addAll(Pem.certificates(bundle, List.of(block)));
             } catch (TlsException malformed) {
-                // the others count all the same
+                // Skip the malformed certificate and keep the rest.
             }
         }
         return certificates;

@@ -20,12 +20,12 @@ public final class TlsPolicy {
         this.suites = suites;
     }
 
-    /// A list of suites is exclusive: a version of which it names no suite is off. The exception is TLS 1.3 when
-    /// `maxVersion` names it.
+    /// Creates a policy from the flags. A non-empty suite list disables any TLS version for which it names no
+    /// suite, except that TLS 1.3 stays enabled if `maxVersion` names it.
     ///
-    /// @param suites     by Go's or IANA's names; empty for all secure ones
+    /// @param suites Go or IANA suite names; empty for all secure suites
     /// @param minVersion `TLS1.2`, `TLS1.3` or empty
-    /// @param maxVersion the same
+    /// @param maxVersion `TLS1.2`, `TLS1.3` or empty
     /// @throws TlsException with etcd's message, if a name is unknown or the settings leave no version
     public static TlsPolicy of(List<String> suites, String minVersion, String maxVersion) throws TlsException {
         GoCiphers.check(suites);
@@ -62,12 +62,12 @@ public final class TlsPolicy {
         };
     }
 
-    /// By the JDK's names.
+    /// Returns the JDK's names of the enabled protocol versions.
     List<String> protocols() {
         return protocols;
     }
 
-    /// Empty for all secure ones.
+    /// Returns the configured suites, or an empty list for all secure suites.
     List<String> suites() {
         return suites;
     }

@@ -19,12 +19,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;
 
-/// Checks the backend's member buckets against raft's own records before a member of a 3.6 or later cluster starts
-/// from them.
+/// Checks the backend's member buckets against the raft snapshot and WAL before a member of a 3.6 or later cluster
+/// starts from them.
 ///
-/// Older etcd releases left stale rows there. etcd 3.6 keeps such a member out of raft while 3.7 lets it vote, so the
-/// members of one cluster would count different quorums. Only one disagreement has a safe resolution: a voter never
-/// becomes a learner, so a learner row of a voter is a promotion that was not written.
+/// Older etcd releases left stale rows in these buckets. etcd 3.6 keeps such a member out of raft while 3.7 lets it
+/// vote, so members of one cluster would compute different quorums. Only one mismatch can be repaired safely: a voter
+/// never becomes a learner, so a voter stored as a learner is a promotion that was not persisted.
 final class BackendMembership {
     private static final Log LOG = Log.of("etcdserver/membership");
 
@@ -58,8 +58,8 @@ final class BackendMembership {
         return check.resolve(stored);
     }
 
-    /// The log also holds changes that were refused, so these sets only bound what the configuration can be. The
-    /// promotion of a learner is never refused.
+    /// Records a membership change from the WAL. The WAL also contains rejected changes, so these sets are only an
+    /// upper bound on the configuration. The promotion of a learner is never rejected.
     private void note(Entry entry) throws IOException {
         ConfChange change;
         try {

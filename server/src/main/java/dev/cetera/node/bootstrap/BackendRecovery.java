@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class BackendRecovery {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// etcd's words for a snapshot without the backend that belongs to it, as a directory with v2 data alone
-    /// has it.
+    /// etcd's error for a snapshot without a matching backend, as in a directory that has only v2 data.
     private static final String NO_BACKEND =
             "recovering backend from snapshot error: database snapshot file path error: snap: snapshot file doesn't exist";
 
@@ -28,7 +27,9 @@ final class BackendRecovery {
     private final ShrinkPolicy shrinking;
     private final Snapshots snapshots;
 
-    /// @param place of the member's backend
+    /// Creates a recovery for one backend file.
+    ///
+    /// @param place the path of the member's backend
     BackendRecovery(Disk disk, Path place, ShrinkPolicy shrinking, Snapshots snapshots) {
         this.disk = disk;
         this.place = place;
@@ -36,27 +37,31 @@ final class BackendRecovery {
         this.snapshots = snapshots;
     }
 
-    /// @throws StartException when there is none; the directory is then as it was
+    /// Opens the backend that matches `snapshot`.
+    ///
+    /// @throws StartException if there is none, in which case the directory is unchanged
     Backend open(@Nullable Snapshot snapshot) throws IOException {
         if (snapshot == null) {
             return Backend.open(disk, place, shrinking);
         }
         long index = snapshot.meta().index();
         if (!disk.exists(place)) {
-            // Opening would make an empty file, and nobody would see any more that it was missing.
+            // Opening would create an empty file and hide that the backend was missing.
             return takeReceived(index, "is missing");
         }
         var old = Backend.open(disk, place, shrinking);
         if (old.consistentIndex() >= index) {
             return old;
         }
-        // It is closed last, so that its lock keeps others out until the new one has its own.
+        // Close the old backend last, so that its lock excludes other processes until the new one is locked.
         try (old) {
             return takeReceived(index, "holds entries up to index " + old.consistentIndex());
         }
     }
 
-    /// @param state what is wrong with the file in its place
+    /// Replaces the backend with the database received with the snapshot at `index`.
+    ///
+    /// @param state what is wrong with the current backend, for the error message
     private Backend takeReceived(long index, String state) throws IOException {
         var received = snapshots.database(index);
         if (!disk.exists(received)) {

@@ -49,11 +49,11 @@ import org.jspecify.annotations.Nullable;
 /// Opens or creates a data directory. A member with a WAL restarts from its files regardless of the bootstrap flags;
 /// one without a WAL creates a cluster or joins one.
 public final class Bootstrap {
-    /// How the log says that no segment of it begins early enough.
+    /// The WAL's error message when no segment starts early enough.
     private static final String SEGMENT_MISSING = "wal: file not found";
 
-    /// How many entries a log may lack that its database holds. A damaged database may name any index, and entries
-    /// of the log that it does not hold would be taken for ones that it does.
+    /// The maximum number of entries by which the backend may be ahead of the WAL. A corrupt backend may claim any
+    /// index, and WAL entries that it lacks would then be treated as applied.
     private static final long MAX_MISSING_ENTRIES = 100_000;
 
     /// The state of a member that is ready to start.
@@ -74,7 +74,7 @@ public final class Bootstrap {
             List<Member> remotes,
             boolean forced)
             implements Closeable {
-        /// Lets go of the files, for whoever can't go on from here.
+        /// Closes the files, for a caller that fails to start the member.
         @Override
         public void close() throws IOException {
             try (wal) {
@@ -108,10 +108,10 @@ public final class Bootstrap {
         this.forceGuard = new ForceNewClusterGuard(disk, config, around);
     }
 
-    /// Opens the data directory, and creates it for a new member.
+    /// Opens the data directory, creating it for a new member.
     ///
-    /// @throws StartException when the directory or the flags don't allow it
-    /// @throws IOException    when the disk fails or a file is damaged
+    /// @throws StartException if the directory's contents or the flags prevent a start
+    /// @throws IOException if the disk fails or a file is corrupt
     public static Result open(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment)
             throws IOException {
         var bootstrap = new Bootstrap(disk, config, watchers, environment);
@@ -135,7 +135,8 @@ public final class Bootstrap {
         return file;
     }
 
-    /// Lets go of the locks of a start that has failed; why it failed is more important than what this meets.
+    /// Closes the files of a failed start to release their locks. Errors are only logged, so that they do not mask
+    /// the original failure.
     private void closeOpened() {
         for (var file : opened) {
             try {
@@ -169,10 +170,10 @@ public final class Bootstrap {
         }
     }
 
-    /// A directory whose entry the next power loss takes away would take all files in it along. An earlier
-    /// start that was killed may have made it and not come to this, so that it is there says nothing. But
-    /// what can't be written to has not got its entry from us, and a file system that can only be read refuses the
-    /// sync.
+    /// Creates a directory and syncs its ancestors, because losing a directory entry in a power failure loses every
+    /// file below it. Existing directories are synced too, since an earlier start may have been killed between
+    /// creating and syncing them. Stops at the first unwritable ancestor: this member created no entry there, and a
+    /// read-only file system rejects the sync.
     private void createDurably(Path dir) throws IOException {
         disk.createDirectories(dir);
         var above = dir.toAbsolutePath().getParent();
@@ -180,14 +181,14 @@ public final class Bootstrap {
             try {
                 disk.syncDirectory(above);
             } catch (AccessDeniedException _) {
-                // What we may not read we have not made, nor what is above it.
+                // This member did not create an unreadable directory or its ancestors.
                 return;
             }
             above = above.getParent();
         }
     }
 
-    // ---- a new member ----
+    // New member
 
     private Result begin() throws IOException {
         var initialState = switch (config.clustering().beginning()) {
@@ -196,10 +197,10 @@ public final class Bootstrap {
         };
         LOG.info("starting member " + MemberId.text(initialState.memberId()) + " in cluster "
                 + MemberId.text(initialState.clusterId()));
-        // As in etcd the backend is there before the log: a log is what makes an existing member.
+        // As in etcd, create the backend before the WAL, because a WAL marks an existing member.
         var backend = opened(Backend.open(disk, config.backendFile(), config.shrinking()));
         if (backend.consistentIndex() != 0) {
-            // Its first entries would be taken for those that this file contains, and never be applied.
+            // The new log's first entries would be treated as already applied, and skipped.
             throw new StartException("database file (" + config.backendFile() + ") holds entries up to index "
                     + backend.consistentIndex() + ", and there is no WAL in " + config.logDir());
         }
@@ -224,8 +225,8 @@ public final class Bootstrap {
                 false);
     }
 
-    /// Every founder's log begins with all founders as members, already committed. That of a member that joins
-    /// is empty.
+    /// Writes the first WAL entries. Each initial member's log starts with committed entries that add all initial
+    /// members. A joining member's log starts empty.
     private static RecoveredState writeFirstEntries(Wal wal, InitialState initialState) throws IOException {
         var entries = new ArrayList<Entry>();
         for (ConfChange change : initialState.founders()) {
@@ -237,10 +238,11 @@ public final class Bootstrap {
         return new RecoveredState(hardState, SnapshotMeta.NONE, entries, 0);
     }
 
-    // ---- a member that was here before ----
+    // Restart
 
-    /// Where the newest snapshot was damaged, the log may have forgotten what an older one, or none, needs, or
-    /// never have had it, where that snapshot was received: then the snapshot is what is to be told of.
+    /// Opens the WAL at `mark`. If the newest snapshot was corrupt, the WAL may lack the entries that an older
+    /// snapshot or a full replay needs, because they were purged or the snapshot came from a leader. The error then
+    /// also names the corrupt snapshots.
     private Wal.Opened openLog(Wal.SnapshotMark mark) throws IOException {
         try {
             return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, around.walOptions());
@@ -273,7 +275,7 @@ public final class Bootstrap {
                 : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
         var log = openLog(mark);
         var wal = opened(log.wal());
-        // Only now: without the locks it might be the work of a member that is running.
+        // Remove leftovers only while holding the locks, or they might belong to a running member.
         snapshots.removeLeftovers(mark.index());
         var replay = log.replay();
         long memberId = replay.metadata().nodeId();
@@ -304,7 +306,8 @@ public final class Bootstrap {
             LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                     + " at commit index " + recovered.hardState().commit());
         }
-        // What a founder's log begins with is committed; one that joined knows nobody before it is given something.
+        // An initial member's first entries are committed, so a commit index of 0 means a joining member that has not
+        // learned its peers yet.
         boolean knowsNobody = recovered.hardState().commit() == 0;
         List<Member> remotes = knowsNobody ? new ExistingCluster(config, around).others() : List.of();
         return new Result(
@@ -320,7 +323,7 @@ public final class Bootstrap {
                 forced);
     }
 
-    /// Refuses the backend of a newer release before any file is changed.
+    /// Rejects a backend from a newer release before any file is changed.
     private static void requireServable(Backend backend) throws IOException {
         try (var file = backend.snapshot()) {
             var stored = new StoredCluster(file);
@@ -364,10 +367,9 @@ public final class Bootstrap {
         return new RecoveredState(log.hardState(), meta, log.entries(), log.applied());
     }
 
-    /// The keys that a member was restored with are in no entry but in its database alone, and its log names a
-    /// snapshot of the members that it begins with: nothing else is ever of term 1. When both files are lost, and
-    /// the log, on another disk, is not, it would be carried out on no keys at all, and this member would differ
-    /// from the others without a word.
+    /// Fails if a restored member has lost both its backend and its snapshot. Restored keys exist only in the
+    /// backend, not in any entry, and only a restore records a snapshot of term 1 in the WAL. If the WAL survived
+    /// on another disk, it would be replayed on an empty store, and this member would silently diverge.
     private void requireWhatWasRestored(Set<Wal.SnapshotMark> marks) throws StartException {
         if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
             throw new StartException(
@@ -377,8 +379,8 @@ public final class Bootstrap {
         }
     }
 
-    /// Entries of an older term than the snapshot can't follow it: they were in the log before the snapshot
-    /// came from a leader, were never committed, and etcd leaves them there.
+    /// Drops the entries from the first one whose term is older than the snapshot's. They were in the log before a
+    /// leader sent the snapshot and were never committed, but etcd leaves them in the WAL.
     private static List<Entry> following(Wal.SnapshotMark snapshot, List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
             if (entries.get(i).term() < snapshot.term()) {
@@ -388,8 +390,8 @@ public final class Bootstrap {
         return entries;
     }
 
-    /// The log was made, and its first entries came to be on disk in part or not at all: nobody has been
-    /// promised anything.
+    /// Returns whether the WAL was created but its first entries were not fully persisted. The member has not voted
+    /// or acknowledged anything in that case.
     private static boolean beginningWasCutShort(RecoveredState recovered) {
         return recovered.snapshot().index() == 0
                 && recovered.hardState().equals(HardState.NONE)
@@ -397,8 +399,8 @@ public final class Bootstrap {
                         .allMatch(entry -> entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE);
     }
 
-    /// The beginning that the log was made for. A member that joins has been told who it is, and needs no
-    /// more.
+    /// Rebuilds the initial state for which the WAL was created. A joining member needs only the IDs in the WAL's
+    /// metadata.
     private InitialState beginningOf(Wal.Metadata metadata) throws StartException {
         if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
             return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.DEFAULT);
@@ -413,9 +415,10 @@ public final class Bootstrap {
         return initialState;
     }
 
-    /// Whether the log ends before what the database holds, and nobody else can send what it lacks: the two are
-    /// copies of different moments, or a disk has lost what it had confirmed. New entries at those indexes would
-    /// be taken for old ones and passed over, and their clients would wait in vain.
+    /// Returns whether the WAL ends before the backend's consistent index and no other member can supply the
+    /// missing entries. This happens if the two files were copied at different times or a disk lost synced writes.
+    /// New entries at those indexes would be skipped as already applied, and their clients would never get a
+    /// response.
     private boolean isLeftBehind(long memberId, RecoveredState recovered, StateMachine machine, boolean forced)
             throws IOException {
         var backend = machine.backend();
@@ -435,14 +438,15 @@ public final class Bootstrap {
         return true;
     }
 
-    /// Puts a snapshot where the database ends, as if it had come from another member: the log goes on from there,
-    /// and whoever joins later is sent the database, for no log has all that led to it. A crash in between leaves
-    /// a file that doesn't count, and all of this is done again.
+    /// Creates a snapshot at the backend's consistent index, as if a leader had sent it, and continues the WAL from
+    /// there. Members that join later receive the database, because no log has all the entries that produced it. A
+    /// crash in between leaves a snapshot file that is ignored, and the next start repeats this step.
     private RecoveredState goOnBehind(Wal wal, RecoveredState before, StateMachine machine) throws IOException {
         var time = around.time();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
-            // The database contains them all: this makes up for what only the snapshot will hold.
+            // The backend already contains these entries. Applying them rebuilds the state that only the snapshot
+            // stores.
             var applied = machine.apply(entry, time.nanos(), time.unixNanos());
             if (applied instanceof ApplyResult.Configuration(var change, var _)) {
                 conf = conf.with(change);

@@ -11,7 +11,8 @@ public final class DirPermissionCheck {
 
     private DirPermissionCheck() {}
 
-    /// What others may enter may be meant so, and its owner alone may know: it is said, and left as it is.
+    /// Logs a warning if `dir` is not restricted to its owner. The permissions may be intentional, so they are not
+    /// changed.
     public static void lookFor(Disk disk, Path dir) throws IOException {
         if (!disk.isDirectory(dir)) {
             return;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Joins a running cluster to which this member has already been added. The membership, this member's ID and the
 /// cluster ID come from the existing members. Immutable.
 final class ExistingCluster {
-    /// As long as etcd waits for each.
+    /// etcd's timeout for each request to a member.
     private static final long ASK_NANOS = 10_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -39,7 +39,9 @@ final class ExistingCluster {
         this.around = around;
     }
 
-    /// @throws StartException when nobody answers, or the flags don't describe the cluster that does
+    /// Fetches this member's initial state from the running cluster.
+    ///
+    /// @throws StartException if no member responds, or the flags do not match the cluster
     InitialState begin() throws StartException {
         var local = local();
         var view = fetch(local);
@@ -66,7 +68,7 @@ final class ExistingCluster {
                         : provisionalRelease(members, own.id()));
     }
 
-    /// The provisional version says nothing about the cluster's release, but its members do.
+    /// Derives the release from the members' server versions, because a provisional cluster version does not reveal it.
     private Version provisionalRelease(List<Member> members, long own) throws StartException {
         var releases = new RemoteCluster(around.peers())
                 .versions(members, own).stream()
@@ -77,8 +79,8 @@ final class ExistingCluster {
                 : Releases.presenting(VersionPolicy.lowest(releases), Releases.DEFAULT);
     }
 
-    /// A member publishes its client URLs at its first start. If it has no data after that, it has forgotten its votes
-    /// and the entries that it acknowledged.
+    /// Fails if the member has run before, which shows in the client URLs that it published at its first start.
+    /// Without its data, it has lost its votes and the entries that it acknowledged.
     private static void checkNeverStarted(long id, ClusterView view) throws StartException {
         if (view.members().stream()
                 .anyMatch(member -> member.id() == id && !member.clientUrls().isEmpty())) {
@@ -88,10 +90,10 @@ final class ExistingCluster {
         }
     }
 
-    /// Who is there, for a member that was told who it is, and stopped before its log said anything of the others:
-    /// it could answer nobody. The flags may be wrong or gone by now, and nobody may be there: then it is empty.
+    /// Fetches the members for a joining member that stopped before its log named any peer, and so could not
+    /// respond to them. Returns an empty list if the flags are now invalid or missing, or if no member responds.
     ///
-    /// @throws StartException when this start is being given up
+    /// @throws StartException if the thread is interrupted
     List<Member> others() throws StartException {
         InitialCluster local;
         try {
@@ -137,7 +139,8 @@ final class ExistingCluster {
         };
     }
 
-    /// The members as the flags name them, with the ids that the cluster has given them.
+    /// Matches the members in the flags to those of the cluster, and returns them with their configured names and
+    /// assigned IDs.
     private List<Member> match(InitialCluster local, ClusterView view) throws StartException {
         var names = new ArrayList<>(local.names());
         names.sort(Comparator.comparing(name -> local.urls(name).getFirst()));
@@ -150,7 +153,7 @@ final class ExistingCluster {
         UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, around.resolve());
         var unmatched = new ArrayList<>(names);
         var nameById = new HashMap<Long, String>();
-        // Equal texts go first: they need no lookup, and several names may resolve to one address.
+        // Match identical URLs first: they need no lookup, and several names may resolve to one address.
         for (var comparison : List.of(UnaryOperator.<String>identity(), resolve)) {
             for (var member : there) {
                 if (!nameById.containsKey(member.id())) {
@@ -167,7 +170,8 @@ final class ExistingCluster {
         for (var member : there) {
             var name = nameById.get(member.id());
             if (name == null) {
-                // The texts of etcd 3.4 and later, and of 3.3, which compares the two lists in sorted order.
+                // The message combines those of etcd 3.4 and later and of 3.3, which compares the two lists in sorted
+                // order.
                 var firstDifference = IntStream.range(0, names.size())
                         .mapToObj(i -> difference(there.get(i), local.urls(names.get(i)), resolve))
                         .filter(text -> !text.isEmpty())
@@ -206,8 +210,8 @@ final class ExistingCluster {
         return "[" + String.join(" ", texts) + "]";
     }
 
-    /// The cluster version, or null if this program cannot serve it. Members that do not respond are skipped, but
-    /// at least one must respond.
+    /// Returns the cluster version, or null if this program cannot serve it. Members that do not respond are
+    /// skipped, but at least one must respond.
     private @Nullable Version compatibleVersion(List<Member> members, long own) throws StartException {
         Version compatible = null;
         for (var member : members) {

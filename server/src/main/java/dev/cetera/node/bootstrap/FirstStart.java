@@ -21,21 +21,21 @@ import java.util.Set;
 public final class FirstStart {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// Reaches the files in `member/snap` and `member/wal`.
+    /// The directory depth needed to reach the files in `member/snap` and `member/wal`.
     private static final int MAX_DEPTH = 2;
 
     private final Disk disk;
     private final MemberConfig config;
     private final Set<Path> existing;
 
-    /// Notes what exists before a member without a WAL starts.
+    /// Records which files exist before a member without a WAL starts.
     public FirstStart(Disk disk, MemberConfig config) throws IOException {
         this.disk = disk;
         this.config = config;
         this.existing = Set.copyOf(paths());
     }
 
-    /// Deletes the new directories that are empty. For a start that failed before it had locked any file.
+    /// Deletes the new directories that are empty. Used if the start failed before it locked any file.
     public void removeEmptyDirectories() {
         try {
             for (var path : paths()) {
@@ -50,13 +50,13 @@ public final class FirstStart {
         }
     }
 
-    /// Deletes the new files. For a member that is closed, and has exchanged no message with a peer or client.
+    /// Deletes the new files. The member must be closed and must not have exchanged any message with a peer or client.
     public void removeFiles() {
         try (var backend = disk.open(config.backendFile(), OpenMode.CREATE)) {
             if (existing.contains(config.backendFile()) || !backend.tryLock(LockKind.FLOCK)) {
                 return;
             }
-            // First, because a WAL without a backend can start and a backend without a WAL cannot.
+            // Delete the backend first: a member can start from a WAL without a backend, but not the reverse.
             disk.delete(config.backendFile());
             disk.syncDirectory(config.snapDir());
             for (var path : paths()) {

@@ -27,23 +27,25 @@ import java.util.TreeSet;
 /// discards the rest, and appends entries, treated as committed, that remove all other members. A learner
 /// promotes itself. Immutable.
 final class ForceNewCluster {
-    /// etcd's choice for a member that finds itself outside of its cluster.
+    /// The peer URL that etcd assigns if the member is not in its own configuration.
     private static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
     private static final Log LOG = Log.of("etcdserver");
 
     private ForceNewCluster() {}
 
-    /// What the member is to go on from.
+    /// The state from which the member continues.
     ///
-    /// @param appended on top of what its log holds; not on disk yet
+    /// @param appended the entries to append to the WAL; not yet persisted
     record Forced(RecoveredState recovered, List<Entry> appended) {}
 
-    /// @param contained entries up to here have changed the backend, so they were committed; the WAL may not say so,
-    ///     because it writes that without a sync
-    /// @param members the membership that the member starts from; left as it is
+    /// Computes the state of the single-member cluster.
+    ///
+    /// @param contained the backend's consistent index; entries up to it are committed even if the WAL's commit
+    ///     index, which is written without a sync, is lower
+    /// @param members the membership that the member starts from; not modified
     /// @param skipUpTo the index up to which `members` already reflects the entries
-    /// @throws IOException when an entry can't be read
+    /// @throws IOException if an entry cannot be decoded
     static Forced force(long memberId, RecoveredState before, long contained, Members members, long skipUpTo)
             throws IOException {
         long known =
@@ -52,7 +54,7 @@ final class ForceNewCluster {
         var judges = members.copy();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
-            // What a member has in its log while it is the only voter is committed, and may have been acknowledged.
+            // Entries persisted while this member is the only voter are committed, and may have been acknowledged.
             if (entry.index() > known && !isOnlyVoter(memberId, conf)) {
                 break;
             }
@@ -74,11 +76,11 @@ final class ForceNewCluster {
         return new Forced(new RecoveredState(state, before.snapshot(), all, before.applied()), appended);
     }
 
-    /// Whether this member is all of its cluster: by its log, and by its database, which may know of others who
-    /// came with entries that the log lacks.
+    /// Returns whether this is the only member according to both its log and its backend. The backend may list
+    /// members that were added by entries missing from the log.
     ///
-    /// @param machine as it was opened; left as it is
-    /// @throws IOException when an entry or the database can't be read
+    /// @param machine the freshly opened state machine; not modified
+    /// @throws IOException if an entry or the backend cannot be read
     static boolean isAlone(long memberId, RecoveredState before, StateMachine machine) throws IOException {
         var judges = machine.members().copy();
         var conf = before.snapshot().conf();
@@ -101,15 +103,15 @@ final class ForceNewCluster {
         return members.now().members();
     }
 
-    /// Where the log ends.
+    /// Returns the index of the last entry, or of the snapshot if no entries follow it.
     static long lastIndex(RecoveredState before) {
         return before.entries().isEmpty()
                 ? before.snapshot().index()
                 : before.entries().getLast().index();
     }
 
-    /// The hard state that belongs to the log's end: a power loss may have left the entries of a term without the
-    /// state that was written behind them, and no entry may follow one of a newer term.
+    /// Returns a hard state whose term is at least that of the last entry. A power loss may persist a term's
+    /// entries without the hard state written after them, and terms in the log must never decrease.
     static HardState lastState(RecoveredState before) {
         var state = before.hardState();
         long newest = before.entries().isEmpty()
@@ -122,9 +124,9 @@ final class ForceNewCluster {
         return conf.votersOutgoing().isEmpty() && conf.voters().equals(List.of(memberId));
     }
 
-    /// The configuration that raft has after an entry. The log holds refused changes, too: they change nothing.
+    /// Returns raft's configuration after an entry. The log also contains rejected changes, which have no effect.
     ///
-    /// @param judges the members before the entry; afterwards those after it
+    /// @param judges the membership before the entry, which is updated in place
     private static ConfState after(ConfState conf, Entry entry, Members judges) throws IOException {
         try {
             return switch (entry.type()) {
@@ -156,7 +158,7 @@ final class ForceNewCluster {
         var members = members(conf);
         var changes = new ArrayList<byte[]>();
         if (conf.learners().contains(memberId)) {
-            // First, so that the configuration always has a voter.
+            // Promote first, so that the configuration always has a voter.
             changes.add(RaftCodec.encode(Members.promote(0, memberId)));
         }
         for (long id : members) {

@@ -26,7 +26,7 @@ import java.util.List;
 final class ForceNewClusterGuard {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// How long the other members get to respond. After an outage they may start later than this one.
+    /// How many election timeouts to wait for the other members. After an outage they may start later than this one.
     private static final int WAIT_ELECTION_TIMEOUTS = 10;
 
     private final Disk disk;
@@ -45,7 +45,7 @@ final class ForceNewClusterGuard {
         return config.clustering().restart() == Clustering.Restart.ALONE;
     }
 
-    /// Returns whether this restart is to remove the other members.
+    /// Returns whether this restart should remove the other members.
     boolean shouldForce(Wal.Metadata identity, RecoveredState log, StateMachine machine) throws IOException {
         if (!hasFlag() || !disk.exists(marker)) {
             return hasFlag();
@@ -75,7 +75,8 @@ final class ForceNewClusterGuard {
         disk.syncDirectory(config.memberDir());
     }
 
-    /// Returns false for a cluster of one member, where the flag removes no member.
+    /// Waits until a quorum of voters is running, and returns false on timeout. Also returns false for a
+    /// single-member cluster, where the flag removes no member.
     private boolean hasQuorum(Wal.Metadata identity, List<Member> members) throws StartException {
         var others = members.stream()
                 .filter(member -> member.id() != identity.nodeId())

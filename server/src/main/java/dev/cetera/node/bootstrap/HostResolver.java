@@ -40,7 +40,9 @@ public final class HostResolver implements UnaryOperator<String> {
         this.deadlineNanos = time.nanos() + PATIENCE_NANOS;
     }
 
-    /// @param url in the common form of [PeerUrls]
+    /// Returns the URL with its host name replaced by an address, if it can be resolved.
+    ///
+    /// @param url a URL normalized by [PeerUrls]
     @Override
     public String apply(String url) {
         var host = PeerUrls.host(url);
@@ -60,7 +62,9 @@ public final class HostResolver implements UnaryOperator<String> {
         }
     }
 
-    /// @param named host and port
+    /// Resolves the host, retrying until the deadline. Returns the argument if that fails.
+    ///
+    /// @param named the host and port
     private String resolved(String named) {
         int colon = named.lastIndexOf(':');
         while (true) {

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class LearnerLimit {
     private LearnerLimit() {}
 
+    /// Checks the number of learners.
+    ///
     /// @throws StartException if the cluster has more learners than this member allows
     static void check(MemberConfig config, List<Member> members, @Nullable Version clusterVersion)
             throws StartException {

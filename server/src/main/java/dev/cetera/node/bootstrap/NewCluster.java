@@ -11,7 +11,7 @@ import java.util.List;
 /// Bootstraps a new cluster. All initial members derive the same IDs and first log entries from the same flags, without
 /// coordination. Immutable.
 final class NewCluster {
-    /// As long as etcd waits for an answer that may never come: most of the others don't run yet.
+    /// etcd's timeout for each request. It is short because most other members are not running yet.
     private static final long ASK_NANOS = 1_000_000_000;
 
     private final MemberConfig config;
@@ -22,7 +22,9 @@ final class NewCluster {
         this.around = around;
     }
 
-    /// @throws StartException when the flags contradict each other
+    /// Derives the initial state from the flags.
+    ///
+    /// @throws StartException if the flags are inconsistent
     InitialState describe() throws StartException {
         return describe(cluster());
     }
@@ -49,10 +51,10 @@ final class NewCluster {
         }
     }
 
-    /// As [#describe], for the first time: a member that the others know to have run before has lost its data,
-    /// and must not begin again under the same name as if it had promised nothing.
+    /// As [#describe], for a first start. If the other members report that this member has run before, it has lost
+    /// its data, including its votes and acknowledged entries, and must not reuse its ID.
     ///
-    /// @throws StartException also then
+    /// @throws StartException if the flags are inconsistent or the member has run before
     InitialState begin() throws StartException {
         var cluster = cluster();
         var initialState = describe(cluster);
@@ -68,7 +70,7 @@ final class NewCluster {
         return initialState;
     }
 
-    /// The peer URLs of all but one, in order.
+    /// Returns the sorted peer URLs of all members except `name`.
     static List<String> others(InitialCluster cluster, String name) {
         return cluster.names().stream()
                 .filter(other -> !other.equals(name))

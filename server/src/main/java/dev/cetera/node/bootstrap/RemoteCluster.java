@@ -23,7 +23,9 @@ final class RemoteCluster {
 
     record Found(ClusterView view) implements Result {}
 
-    /// @param whyNot by URL, in the order in which they were asked
+    /// No URL returned the cluster.
+    ///
+    /// @param whyNot the error for each URL, in the order tried
     record NotFound(List<String> whyNot) implements Result {}
 
     private final PeerClient peerClient;
@@ -32,16 +34,16 @@ final class RemoteCluster {
         this.peerClient = peerClient;
     }
 
-    /// Asks at one URL after the other until one answers.
+    /// Queries the URLs in turn until one responds.
     ///
-    /// @param nanos to wait at each
+    /// @param nanos the timeout for each URL
     Result ask(List<String> urls, long nanos) throws StartException {
         var whyNot = new ArrayList<String>();
         for (var url : urls) {
             try {
                 return new Found(await(peerClient.members(url), nanos));
             } catch (PeerException failed) {
-                // What a member answered is the whole line already.
+                // Errors other than timeouts already have the complete log message.
                 whyNot.add(
                         failed.getCause() instanceof TimeoutException
                                 ? "could not get cluster response from " + url + ": " + failed.getMessage()
@@ -86,8 +88,10 @@ final class RemoteCluster {
         return running;
     }
 
-    /// @throws PeerException  when there is no answer in time, or it is none
-    /// @throws StartException when this start is being given up
+    /// Waits for a response.
+    ///
+    /// @throws PeerException if the request fails or times out
+    /// @throws StartException if the thread is interrupted
     static <T> T await(CompletableFuture<T> answer, long nanos) throws PeerException, StartException {
         try {
             return answer.get(nanos, TimeUnit.NANOSECONDS);

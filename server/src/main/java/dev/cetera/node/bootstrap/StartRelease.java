@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Determines the release that a member presents from its start until it has caught up with its cluster.
 ///
-/// That is the newest cluster version in its files. A new member's files say nothing yet, or only what the cluster was
-/// long ago, so it records the release that it was created with in `member/initial-release`. The file is absent for the
-/// default release, and counts until the member has published itself in a cluster that has a version. etcd ignores it.
+/// That is the newest cluster version in its files. A new member's files have no version yet, or only an outdated one,
+/// so it records the release that it was created with in `member/initial-release`. The file is absent for the default
+/// release, and applies until the member has published itself in a cluster that has a version. etcd ignores it.
 ///
 /// Immutable.
 public final class StartRelease {
@@ -47,7 +47,7 @@ public final class StartRelease {
         this.file = config.memberDir().resolve("initial-release");
     }
 
-    /// A quick estimate for the time before the data directory is open. It changes no file and never fails.
+    /// Returns a quick estimate for use before the data directory is open. It changes no file and never fails.
     public Version estimate() {
         try {
             if (!Wal.exists(disk, config.logDir())) {
@@ -83,7 +83,7 @@ public final class StartRelease {
         disk.syncDirectory(config.memberDir());
     }
 
-    /// The release of a member that restarts.
+    /// Returns the release of a restarting member.
     ///
     /// @param loaded the cluster version of the membership that it starts from
     /// @param entries the log after the snapshot
@@ -109,8 +109,8 @@ public final class StartRelease {
                 : VersionPolicy.later(recorded, found);
     }
 
-    /// A directory that etcd wrote before its cluster had decided on a version names no release. The etcd members that
-    /// run do.
+    /// Determines the release from the running etcd members, because a directory that etcd wrote before the cluster
+    /// version was decided does not record it.
     private Version ofUndecidedCluster(long memberId, Backend backend, PeerClient peers) throws IOException {
         try (var file = backend.snapshot()) {
             var stored = new StoredCluster(file);
@@ -127,7 +127,7 @@ public final class StartRelease {
         }
     }
 
-    /// What the backend alone shows of the release that wrote it before the cluster version was decided.
+    /// Infers from the backend alone which release wrote it, while the cluster version is undecided.
     private Version ofWriter(StoredCluster stored) throws IOException {
         return stored.hasTerm()
                 ? VersionPolicy.later(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
@@ -163,7 +163,7 @@ public final class StartRelease {
         }
     }
 
-    /// Whether the bytes contain `.0` after a digit, as every cluster version does.
+    /// Returns whether the bytes contain `.0` after a digit, as every cluster version does.
     private static boolean mentionsVersion(byte[] data) {
         for (int i = 2; i < data.length; i++) {
             if (data[i] == '0' && data[i - 1] == '.' && data[i - 2] >= '0' && data[i - 2] <= '9') {

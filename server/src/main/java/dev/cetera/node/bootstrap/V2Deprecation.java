@@ -14,10 +14,10 @@ import dev.cetera.version.Version;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Enforces `--v2-deprecation` at startup. Release 3.6 enforces `write-only` whatever the flag says, because its next
+/// Enforces `--v2-deprecation` at startup. Release 3.6 enforces `write-only` regardless of the flag, because its next
 /// snapshot would silently drop the v2 keys.
 ///
-/// Unlike etcd, this refuses only content that still exists after the WAL is replayed. Deleted keys and past reads
+/// Unlike etcd, this rejects only content that still exists after the WAL is replayed. Deleted keys and past reads
 /// would otherwise block a member that can no longer take the snapshot that covers them. Immutable.
 final class V2Deprecation {
     private static final Log LOG = Log.of("etcdserver");
@@ -26,7 +26,9 @@ final class V2Deprecation {
 
     private final String flag;
 
-    /// @throws StartException if the settings contradict each other
+    /// Reads and validates the flag.
+    ///
+    /// @throws StartException if it conflicts with `--enable-v2`
     V2Deprecation(Settings settings) throws StartException {
         flag = settings.text("v2-deprecation");
         if (!flag.equals(NOT_YET) && settings.isSet("enable-v2") && settings.bool("enable-v2")) {
@@ -34,6 +36,8 @@ final class V2Deprecation {
         }
     }
 
+    /// Checks the member's v2 content against the deprecation stage.
+    ///
     /// @param inSnapshot whether the snapshot's v2 store has keys, users or roles
     /// @throws StartException if the stage forbids the member's v2 content
     void check(Version release, @Nullable Snapshot snapshot, boolean inSnapshot, RecoveredState log)
