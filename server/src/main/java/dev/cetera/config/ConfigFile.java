@@ -38,7 +38,7 @@ final class ConfigFile {
     }
 
     /// The keys of a TLS section whose flags have no key at the top level.
-    private static final List<String> GUARDED =
+    private static final List<String> TLS_KEYS =
             List.of("ca-file", "cert-file", "key-file", "client-cert-auth", "trusted-ca-file", "auto-tls");
 
     /// A nested mapping of the file.
@@ -72,7 +72,7 @@ final class ConfigFile {
 
     private final Flags flags;
     private final Map<String, FlagSpec> known = new HashMap<>();
-    private final List<String> strange = new ArrayList<>();
+    private final List<String> unknownKeys = new ArrayList<>();
 
     private ConfigFile(Flags flags) {
         this.flags = flags;
@@ -80,7 +80,7 @@ final class ConfigFile {
             known.put(spec.name(), spec);
         }
         for (var prefix : List.of("", "peer-")) {
-            GUARDED.forEach(key -> known.remove(prefix + key));
+            TLS_KEYS.forEach(key -> known.remove(prefix + key));
         }
         known.put("experimental-snapshot-catch-up-entries", flags.spec("experimental-snapshot-catchup-entries"));
         known.remove("config-file");
@@ -98,7 +98,7 @@ final class ConfigFile {
 
     private static Section tlsSection(String prefix, String side) {
         var names = new HashMap<String, String>();
-        GUARDED.forEach(key -> names.put(key, prefix + key));
+        TLS_KEYS.forEach(key -> names.put(key, prefix + key));
         names.put("client-cert-file", prefix + "client-cert-file");
         names.put("client-key-file", prefix + "client-key-file");
         names.put("allowed-cn", side + "cert-allowed-cn");
@@ -152,7 +152,7 @@ final class ConfigFile {
     static List<String> read(String text, Flags flags) throws BadFile, BadValue {
         var file = new ConfigFile(flags);
         file.read(YamlDocument.parse(text));
-        return List.copyOf(file.strange);
+        return List.copyOf(file.unknownKeys);
     }
 
     private void read(Value document) throws BadFile, BadValue {
@@ -160,7 +160,7 @@ final class ConfigFile {
             return;
         }
         if (!(document instanceof Value.Fields(var all))) {
-            throw unfit(document, "value of type embed.configYAML");
+            throw typeMismatch(document, "value of type embed.configYAML");
         }
         var texts = new TreeMap<String, String>();
         var proxy = new TreeMap<String, String>();
@@ -175,7 +175,7 @@ final class ConfigFile {
             if (section != null) {
                 readSection(OUTER, key, section, entry.getValue(), texts);
             } else if (spec == null) {
-                strange.add(entry.getKey());
+                unknownKeys.add(entry.getKey());
             } else if (!PROXY.contains(key)) {
                 texts.put(spec.name(), text(spec, OUTER, key, entry.getValue()));
             }
@@ -202,7 +202,7 @@ final class ConfigFile {
     private void readSection(String outer, String path, Section section, Value value, Map<String, String> texts)
             throws BadFile {
         if (!(value instanceof Value.Fields(var all))) {
-            throw unfit(value, "struct field " + outer + "." + path + " of type " + section.type());
+            throw typeMismatch(value, "struct field " + outer + "." + path + " of type " + section.type());
         }
         var inner = section.type().substring(section.type().indexOf('.') + 1);
         for (var entry : new TreeMap<>(all).entrySet()) {
@@ -211,7 +211,7 @@ final class ConfigFile {
             var nested = section.sections().get(key);
             boolean present = !(entry.getValue() instanceof Value.Null);
             if (flag == null && nested == null) {
-                strange.add(path + "." + entry.getKey());
+                unknownKeys.add(path + "." + entry.getKey());
             } else if (present && flag != null) {
                 texts.put(flag, text(flags.spec(flag), inner, path + "." + key, entry.getValue()));
             } else if (present && nested != null) {
@@ -239,17 +239,17 @@ final class ConfigFile {
                 if (value instanceof Value.Bool(boolean on)) {
                     yield String.valueOf(on);
                 }
-                throw unfit(value, where + "bool");
+                throw typeMismatch(value, where + "bool");
             }
             case UINT -> {
                 if (List.of("heartbeat-interval", "election-timeout").contains(spec.name())) {
-                    refuseUnit(value, where + "uint", TimeUnit.MILLISECONDS);
+                    rejectUnit(value, where + "uint", TimeUnit.MILLISECONDS);
                 }
                 yield number(value, where, spec.name().equals("snapshot-count") ? "uint64" : "uint");
             }
             case INT64 -> number(value, where, "int64");
             case DURATION -> {
-                refuseUnit(value, where + "time.Duration", TimeUnit.NANOSECONDS);
+                rejectUnit(value, where + "time.Duration", TimeUnit.NANOSECONDS);
                 yield number(value, where, "time.Duration") + "ns";
             }
         };
@@ -257,22 +257,22 @@ final class ConfigFile {
 
     /// Rejects a duration with a unit, appending the equivalent plain number to etcd's error. Accepting the unit
     /// would allow files that etcd rejects after a rollback.
-    private static void refuseUnit(Value value, String where, TimeUnit unit) throws BadFile {
+    private static void rejectUnit(Value value, String where, TimeUnit unit) throws BadFile {
         if (!(value instanceof Value.Text(var text))) {
             return;
         }
         try {
             long number = unit.convert(FlagValues.durationNanos(text), TimeUnit.NANOSECONDS);
-            throw new BadFile(unfit(value, where).getMessage() + "; a file gives this time in "
+            throw new BadFile(typeMismatch(value, where).getMessage() + "; a file gives this time in "
                     + unit.name().toLowerCase(Locale.ROOT) + ", without a unit: write " + number);
         } catch (BadLiteral notADuration) {
-            throw unfit(value, where);
+            throw typeMismatch(value, where);
         }
     }
 
     private static String list(Value value, String where) throws BadFile {
         if (!(value instanceof Value.Items(var items))) {
-            throw unfit(value, where + "[]string");
+            throw typeMismatch(value, where + "[]string");
         }
         var elements = new ArrayList<String>();
         for (var item : items) {
@@ -296,7 +296,7 @@ final class ConfigFile {
         if (anyScalar && value instanceof Value.Numeric(var text)) {
             return text;
         }
-        throw unfit(value, where + "string");
+        throw typeMismatch(value, where + "string");
     }
 
     private static String number(Value value, String where, String type) throws BadFile {
@@ -309,13 +309,13 @@ final class ConfigFile {
                 }
                 return text;
             } catch (BadLiteral _) {
-                throw refused("number " + text, where + type);
+                throw unmarshalError("number " + text, where + type);
             }
         }
-        throw unfit(value, where + type);
+        throw typeMismatch(value, where + type);
     }
 
-    private static BadFile unfit(Value value, String where) {
+    private static BadFile typeMismatch(Value value, String where) {
         var kind = switch (value) {
             case Value.Null() -> "null";
             case Value.Bool _ -> "bool";
@@ -324,10 +324,10 @@ final class ConfigFile {
             case Value.Items _ -> "array";
             case Value.Fields _ -> "object";
         };
-        return refused(kind, where);
+        return unmarshalError(kind, where);
     }
 
-    private static BadFile refused(String what, String where) {
+    private static BadFile unmarshalError(String what, String where) {
         return new BadFile(
                 "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal " + what + " into Go " + where);
     }

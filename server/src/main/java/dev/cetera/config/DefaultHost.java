@@ -19,7 +19,8 @@ final class DefaultHost {
     private static final String ADVERTISE_CLIENT = "advertise-client-urls";
     private static final String ANY = "0.0.0.0";
     /// An address outside the local networks. Connecting a datagram socket sends nothing; it only selects a route.
-    private static final InetSocketAddress ELSEWHERE = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 9);
+    private static final InetSocketAddress ROUTE_PROBE_ADDRESS =
+            new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 9);
 
     private DefaultHost() {}
 
@@ -64,7 +65,7 @@ final class DefaultHost {
 
     private static @Nullable String defaultRouteHost() {
         try (var socket = new DatagramSocket()) {
-            socket.connect(ELSEWHERE);
+            socket.connect(ROUTE_PROBE_ADDRESS);
             var local = socket.getLocalAddress();
             return local.isAnyLocalAddress() ? null : local.getHostAddress();
         } catch (IOException | java.io.UncheckedIOException noRoute) {

@@ -87,13 +87,13 @@ final class FlagReader {
             throws Flags.BadFlag, Flags.HelpRequested, VersionRequested, ConflictException, FatalConfigException {
         flags.parse(args);
         if (!flags.rest().isEmpty()) {
-            throw contradiction("'" + flags.rest().getFirst() + "' is not a valid flag");
+            throw conflict("'" + flags.rest().getFirst() + "' is not a valid flag");
         }
         if (flags.bool("version")) {
             throw new VersionRequested(requestedRelease(environment));
         }
         var file = flags.text("config-file");
-        if (file.isEmpty() && calledEtcd(environment)) {
+        if (file.isEmpty() && isInvokedAsEtcd(environment)) {
             file = environment.getOrDefault(flags.spec("config-file").variable(), "");
         }
         if (file.isEmpty()) {
@@ -101,7 +101,7 @@ final class FlagReader {
         } else {
             readFile(file);
         }
-        if (calledEtcd(environment) && !flags.isSet("initial-cluster-release")) {
+        if (isInvokedAsEtcd(environment) && !flags.isSet("initial-cluster-release")) {
             flags.putDefault("initial-cluster-release", "latest");
         }
         OldNames.resolve(flags, notes);
@@ -136,12 +136,12 @@ final class FlagReader {
     private String requestedRelease(Map<String, String> environment) {
         var spec = flags.spec("initial-cluster-release");
         var name = flags.isSet(spec.name()) ? flags.text(spec.name()) : environment.getOrDefault(spec.variable(), "");
-        var fallback = calledEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
+        var fallback = isInvokedAsEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
         return Objects.requireNonNullElse(Releases.named(name), fallback).text();
     }
 
     /// Returns whether a package's launcher was invoked as `etcd`, in which case the default release is etcd's newest.
-    private static boolean calledEtcd(Map<String, String> environment) {
+    private static boolean isInvokedAsEtcd(Map<String, String> environment) {
         return "etcd".equals(environment.get(Product.PROGRAM_VARIABLE));
     }
 
@@ -165,29 +165,29 @@ final class FlagReader {
         try {
             var text = YamlDocument.decode(Files.readAllBytes(Path.of(path)));
             if (ConfigFile.isEnvironmentFile(text)) {
-                throw contradiction(path + " is a file of environment variables, not YAML: load it into the environment"
+                throw conflict(path + " is a file of environment variables, not YAML: load it into the environment"
                         + " (EnvironmentFile= in a systemd unit) and omit --config-file");
             }
-            for (var strange : ConfigFile.read(text, flags)) {
+            for (var unknownKey : ConfigFile.read(text, flags)) {
                 notes.add(new Note(
                         Weight.WARNING,
                         "etcdmain",
-                        "unknown key " + GoStrconv.quote(strange) + " in " + path + ", ignoring it"));
+                        "unknown key " + GoStrconv.quote(unknownKey) + " in " + path + ", ignoring it"));
             }
         } catch (NoSuchFileException _) {
-            throw contradiction("open " + path + ": no such file or directory");
+            throw conflict("open " + path + ": no such file or directory");
         } catch (AccessDeniedException _) {
-            throw contradiction("open " + path + ": permission denied");
+            throw conflict("open " + path + ": permission denied");
         } catch (CharacterCodingException _) {
-            throw contradiction("error converting YAML to JSON: yaml: " + path
+            throw conflict("error converting YAML to JSON: yaml: " + path
                     + " is neither UTF-8 nor UTF-16 with a byte order mark");
         } catch (InvalidPathException _) {
-            throw contradiction("open " + path + ": invalid argument");
+            throw conflict("open " + path + ": invalid argument");
         } catch (IOException bad) {
             boolean directory = Files.isDirectory(Path.of(path));
-            throw contradiction("read " + path + ": " + (directory ? "is a directory" : message(bad)));
+            throw conflict("read " + path + ": " + (directory ? "is a directory" : message(bad)));
         } catch (YamlDocument.BadFile bad) {
-            throw contradiction(message(bad));
+            throw conflict(message(bad));
         } catch (ConfigFile.BadValue bad) {
             throw new FatalConfigException(bad.source, message(bad), bad.panics ? EXIT_PANIC : EXIT_FATAL);
         }
@@ -265,7 +265,7 @@ final class FlagReader {
                 List.of("listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls")) {
             for (var url : flags.urls(name)) {
                 if (!url.isSocketFile() && !url.host().equals("localhost") && !isAddressLiteral(url.host())) {
-                    throw contradiction("expected IP in URL for binding (" + url + ")");
+                    throw conflict("expected IP in URL for binding (" + url + ")");
                 }
             }
         }
@@ -283,12 +283,12 @@ final class FlagReader {
         boolean srv = !flags.text("discovery-srv").isEmpty();
         var state = flags.text("initial-cluster-state");
         if (!List.of(NEW, EXISTING).contains(state)) {
-            throw contradiction("unexpected clusterState " + GoStrconv.quote(state));
+            throw conflict("unexpected clusterState " + GoStrconv.quote(state));
         }
         boolean given =
                 flags.isSet("initial-cluster") && !flags.text("initial-cluster").isEmpty();
         if ((discovery && srv) || ((discovery || srv) && given)) {
-            throw contradiction("multiple discovery or bootstrap flags are set. "
+            throw conflict("multiple discovery or bootstrap flags are set. "
                     + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
         }
         checkV3Discovery(discovery || srv || given);
@@ -302,7 +302,7 @@ final class FlagReader {
         }
         checkMode();
         if (flags.durationNanos("compact-hash-check-time") <= 0) {
-            throw contradiction("--" + OldNames.given(flags, "compact-hash-check-time") + " must be >0 (set to "
+            throw conflict("--" + OldNames.given(flags, "compact-hash-check-time") + " must be >0 (set to "
                     + flags.text("compact-hash-check-time") + ")");
         }
     }
@@ -310,29 +310,29 @@ final class FlagReader {
     private void checkV3Discovery(boolean otherBootstrap) throws ConflictException {
         boolean endpoints = flags.isChanged("discovery-endpoints");
         if (endpoints && otherBootstrap) {
-            throw contradiction("multiple discovery or bootstrap flags are set. Choose one of "
+            throw conflict("multiple discovery or bootstrap flags are set. Choose one of "
                     + "\"initial-cluster\", \"discovery\", \"discovery-endpoints\" or \"discovery-srv\"");
         }
         if (endpoints != flags.isChanged("discovery-token")) {
-            throw contradiction("both --discovery-token and --discovery-endpoints must be set");
+            throw conflict("both --discovery-token and --discovery-endpoints must be set");
         }
     }
 
     private static void checkTiming(long heartbeat, long election) throws ConflictException {
         if (heartbeat == 0) {
-            throw contradiction("--heartbeat-interval must be >0 (set to 0ms)");
+            throw conflict("--heartbeat-interval must be >0 (set to 0ms)");
         }
         if (election == 0) {
-            throw contradiction("--election-timeout must be >0 (set to 0ms)");
+            throw conflict("--election-timeout must be >0 (set to 0ms)");
         }
         if (Long.compareUnsigned(heartbeat, MAX_ELECTION_MILLIS) > 0
                 || Long.compareUnsigned(5 * heartbeat, election) > 0) {
-            throw contradiction("--election-timeout[" + Long.toUnsignedString(election)
+            throw conflict("--election-timeout[" + Long.toUnsignedString(election)
                     + "ms] should be at least as 5 times as --heartbeat-interval[" + Long.toUnsignedString(heartbeat)
                     + "ms]");
         }
         if (Long.compareUnsigned(election, MAX_ELECTION_MILLIS) > 0) {
-            throw contradiction("--election-timeout[" + Long.toUnsignedString(election)
+            throw conflict("--election-timeout[" + Long.toUnsignedString(election)
                     + "ms] is too long, and should be set less than 50000ms");
         }
     }
@@ -346,7 +346,7 @@ final class FlagReader {
         try {
             var _ = LogOptions.of(Settings.of(flags));
         } catch (IllegalArgumentException invalid) {
-            throw contradiction(message(invalid));
+            throw conflict(message(invalid));
         }
     }
 
@@ -363,7 +363,7 @@ final class FlagReader {
     private void checkMode() throws ConflictException {
         var mode = flags.text("auto-compaction-mode");
         if (!List.of("", PERIODIC, REVISION).contains(mode)) {
-            throw contradiction("unknown auto-compaction-mode " + GoStrconv.quote(mode));
+            throw conflict("unknown auto-compaction-mode " + GoStrconv.quote(mode));
         }
     }
 
@@ -433,8 +433,8 @@ final class FlagReader {
                         + " is negative, expected 0 (the default) or more");
             }
         }
-        limited("max-txn-ops", Integer.MAX_VALUE);
-        limited("max-request-bytes", MAX_REQUEST_BYTES);
+        checkAtMost("max-txn-ops", Integer.MAX_VALUE);
+        checkAtMost("max-request-bytes", MAX_REQUEST_BYTES);
     }
 
     private void noteIgnored() {
@@ -451,14 +451,14 @@ final class FlagReader {
         return given.isEmpty() ? flags.text("name") + ".etcd" : given;
     }
 
-    private void limited(String name, long most) throws FatalConfigException {
-        if (Long.compareUnsigned(flags.number(name), most) > 0) {
+    private void checkAtMost(String name, long max) throws FatalConfigException {
+        if (Long.compareUnsigned(flags.number(name), max) > 0) {
             throw new FatalConfigException(
-                    "--" + name + "=" + flags.text(name) + " is too large, expected at most " + most);
+                    "--" + name + "=" + flags.text(name) + " is too large, expected at most " + max);
         }
     }
 
-    private static ConflictException contradiction(String message) {
+    private static ConflictException conflict(String message) {
         return new ConflictException(message, null);
     }
 

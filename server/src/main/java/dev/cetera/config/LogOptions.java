@@ -143,7 +143,7 @@ public record LogOptions(
     private static long count(JsonObject fields, String key) {
         var value = fields.get(key);
         if (value != null && !value.toString().matches("[0-9]{1,9}")) {
-            throw unfit(key, value, "a whole number from 0 to 999999999");
+            throw invalidField(key, value, "a whole number from 0 to 999999999");
         }
         return value == null ? 0 : value.getAsLong();
     }
@@ -151,12 +151,12 @@ public record LogOptions(
     private static boolean bool(JsonObject fields, String key) {
         var value = fields.get(key);
         if (value != null && !(value instanceof JsonPrimitive primitive && primitive.isBoolean())) {
-            throw unfit(key, value, "true or false");
+            throw invalidField(key, value, "true or false");
         }
         return value != null && value.getAsBoolean();
     }
 
-    private static IllegalArgumentException unfit(String key, JsonElement value, String expected) {
+    private static IllegalArgumentException invalidField(String key, JsonElement value, String expected) {
         return new IllegalArgumentException(
                 "invalid log rotation config: " + key + " is " + value + ", expected " + expected);
     }

@@ -128,20 +128,20 @@ final class ServerFlags {
         groups.put(
                 "renamed",
                 OldNames.flags(groups.values().stream().flatMap(List::stream).toList()));
-        groups.put("", silent());
+        groups.put("", hidden());
         return groups;
     }
 
     /// Flags that the usage text describes, and obsolete flags.
-    private static List<FlagSpec> silent() {
-        var silent = new ArrayList<FlagSpec>();
-        silent.add(flag(
+    private static List<FlagSpec> hidden() {
+        var hidden = new ArrayList<FlagSpec>();
+        hidden.add(flag(
                 "config-file",
                 STRING,
                 "",
                 SERVED,
                 "Path to a YAML or JSON configuration file. All other flags and variables are ignored."));
-        silent.add(
+        hidden.add(
                 flag("version", BOOL, "false", SERVED, "Print the version of the initial cluster release and exit."));
         for (var name : List.of(
                 "cluster-active-size",
@@ -159,9 +159,9 @@ final class ServerFlags {
                 "vv",
                 "test.coverprofile",
                 "test.outputdir")) {
-            silent.add(flag(name, RETIRED, "", SERVED, "Obsolete. Has no effect."));
+            hidden.add(flag(name, RETIRED, "", SERVED, "Obsolete. Has no effect."));
         }
-        return List.copyOf(silent);
+        return List.copyOf(hidden);
     }
 
     private static List<FlagSpec> member() {

@@ -76,12 +76,12 @@ public final class Cetera implements AutoCloseable {
     private final PresentedRelease release;
     private final Metrics metrics;
     private final EventLoops eventLoops;
-    private final List<HttpListener> otherPorts = new ArrayList<>();
+    private final List<HttpListener> metricsListeners = new ArrayList<>();
     private final CompletableFuture<Void> serving = new CompletableFuture<>();
     private @Nullable MuxListener clientPort;
     private @Nullable MuxListener peerPort;
-    private @Nullable PeerTransport link;
-    private @Nullable HttpPeerClient calls;
+    private @Nullable PeerTransport transport;
+    private @Nullable HttpPeerClient peerClient;
     private volatile NodeFactory.@Nullable Running member;
     private volatile @Nullable Services services;
     private volatile @Nullable V2Api v2;
@@ -143,7 +143,7 @@ public final class Cetera implements AutoCloseable {
             throws IOException {
         var cetera = new Cetera(config);
         try {
-            cetera.open(factory, logLevel, why -> cetera.ended(why, fatal));
+            cetera.open(factory, logLevel, why -> cetera.reportFatal(why, fatal));
             return cetera;
         } catch (Throwable failed) { // includes Errors, such as from an incompatible gRPC on the class path
             cetera.close();
@@ -172,17 +172,18 @@ public final class Cetera implements AutoCloseable {
             eventLoops.dialFrom(source);
         }
         var dialing = listeners.dialing();
-        var messages = new PeerTransport(
+        var peerTransport = new PeerTransport(
                 eventLoops,
                 dialing,
                 peerOptions(),
                 new PrometheusTransportMetrics(metrics.peers, metrics.cluster, metrics.v2.appends),
                 TimeSource.system());
-        link = messages;
-        var questions = new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
-        calls = questions;
-        questions.dialClientUrlsWith(listeners::dialingClientUrls);
-        var peer = bindPeers(listeners, limits.maxMessageBytes(), messages);
+        transport = peerTransport;
+        var httpPeerClient =
+                new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
+        peerClient = httpPeerClient;
+        httpPeerClient.dialClientUrlsWith(listeners::dialingClientUrls);
+        var peer = bindPeers(listeners, limits.maxMessageBytes(), peerTransport);
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
         if (isNew(config) && isSingleMember(config)) {
@@ -190,23 +191,23 @@ public final class Cetera implements AutoCloseable {
             // backoff.
             listen(client);
         }
-        describe();
-        var access = new NodeFactory.PeerAccess(messages, questions, release, () -> listen(client));
+        logConfig();
+        var access = new NodeFactory.PeerAccess(peerTransport, httpPeerClient, release, () -> listen(client));
         var running = factory.start(config, metrics, access, fatal);
         member = running;
         var node = running.node();
-        questions.identifyAs(node.memberId());
+        httpPeerClient.identifyAs(node.memberId());
         follow(node);
         metrics.cluster.follow(
                 node.memberId(),
                 () -> node.members().stream().map(Member::id).toList(),
-                peerId -> messages.activeSince(peerId).isPresent(),
+                peerId -> peerTransport.activeSince(peerId).isPresent(),
                 () -> node.alarms().stream()
                         .map(alarm -> new ClusterMetrics.Alarm(
                                 alarm.getMemberID(), alarm.getAlarm().name()))
                         .toList());
-        listeners.describeClients();
-        serveMeasuring(listeners, node);
+        listeners.logClientTls();
+        serveMetrics(listeners, node);
         var all = new Services(node, limits, metrics, running.services(), certificates());
         services = all;
         if (config.settings().gate("StopGRPCServiceOnDefrag")) {
@@ -215,7 +216,7 @@ public final class Cetera implements AutoCloseable {
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
         peer.serve(all, PeerEndpoints.router(node, dialing::certificateRejection));
-        messages.start(running.inbound());
+        peerTransport.start(running.inbound());
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(client::disconnect);
         var _ = running.ready()
@@ -238,7 +239,7 @@ public final class Cetera implements AutoCloseable {
 
     /// Reports a fatal error on a new thread. The callback may wait for [#close], which joins the member's threads,
     /// possibly including this one.
-    private void ended(Throwable why, Consumer<Throwable> fatal) {
+    private void reportFatal(Throwable why, Consumer<Throwable> fatal) {
         try {
             Thread.ofPlatform().daemon(true).name("end").start(() -> {
                 try {
@@ -250,7 +251,7 @@ public final class Cetera implements AutoCloseable {
         } catch (OutOfMemoryError _) { // thrown when a thread cannot be created
             fatal.accept(why);
         }
-        neverServes(why);
+        failServing(why);
     }
 
     /// Cleans up if a new member turns out not to belong to its cluster. The disk is healthy in that case, so
@@ -267,7 +268,7 @@ public final class Cetera implements AutoCloseable {
 
     /// Fails the serving future unless it has completed. Uses a new thread because dependent actions may block, as
     /// in [#serve].
-    private void neverServes(Throwable why) {
+    private void failServing(Throwable why) {
         Thread.ofVirtual().name("serving").start(() -> serving.completeExceptionally(why));
     }
 
@@ -292,7 +293,7 @@ public final class Cetera implements AutoCloseable {
             LOG.info("cors = " + String.join(",", web().origins()));
         }
         LOG.info("ready to serve client requests");
-        describeServing(client.addresses().iterator());
+        logClientAddresses(client.addresses().iterator());
         // Dependent actions may block, and this is the apply thread.
         Thread.ofVirtual().name("serving").start(() -> serving.complete(null));
     }
@@ -300,11 +301,11 @@ public final class Cetera implements AutoCloseable {
     /// Logs the bound client addresses, with host names resolved and port 0 replaced by the actual port.
     ///
     /// @param bound the distinct bound TCP addresses
-    private void describeServing(Iterator<InetSocketAddress> bound) {
+    private void logClientAddresses(Iterator<InetSocketAddress> bound) {
         var known = new HashMap<String, String>();
         for (var url : config.addresses().listenClient()) {
-            var address =
-                    known.computeIfAbsent(url.address(), given -> url.isSocketFile() ? given : shown(bound.next()));
+            var address = known.computeIfAbsent(
+                    url.address(), given -> url.isSocketFile() ? given : formatAddress(bound.next()));
             if (url.isSecure()) {
                 LOG.info(
                         "serving client requests on " + address,
@@ -319,7 +320,7 @@ public final class Cetera implements AutoCloseable {
         }
     }
 
-    private static String shown(InetSocketAddress bound) {
+    private static String formatAddress(InetSocketAddress bound) {
         return bound.getAddress().isAnyLocalAddress()
                 ? "[::]:" + bound.getPort()
                 : NetUtil.toSocketAddressString(bound);
@@ -347,7 +348,8 @@ public final class Cetera implements AutoCloseable {
         return known == null ? 0 : known.node().clusterId();
     }
 
-    private MuxListener bindPeers(Listeners listeners, int maxMessageBytes, PeerTransport messages) throws IOException {
+    private MuxListener bindPeers(Listeners listeners, int maxMessageBytes, PeerTransport peerTransport)
+            throws IOException {
         var addresses = listeners.peers();
         var startupPolicy = isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT;
         var port = MuxListener.forMembers(
@@ -356,7 +358,7 @@ public final class Cetera implements AutoCloseable {
                 maxMessageBytes,
                 startupPolicy,
                 release,
-                () -> List.of(messages.newHandler()),
+                () -> List.of(peerTransport.newHandler()),
                 ConnectionTimeouts.DEFAULT);
         peerPort = port;
         for (var url : config.addresses().listenPeer()) {
@@ -377,7 +379,7 @@ public final class Cetera implements AutoCloseable {
                 maxMessageBytes,
                 config.keepAlive(),
                 metrics,
-                () -> front(gateway),
+                () -> clientHandlers(gateway),
                 ConnectionTimeouts.DEFAULT);
         clientPort = port;
         if (config.profiling() == Profiling.SERVED) {
@@ -390,7 +392,7 @@ public final class Cetera implements AutoCloseable {
     }
 
     /// Returns the handlers that precede the HTTP router on the client port.
-    private List<ChannelHandler> front(Gateway gateway) {
+    private List<ChannelHandler> clientHandlers(Gateway gateway) {
         var handlers = new ArrayList<>(CorsAndHostFilter.guards(web()));
         if (config.settings().bool("enable-grpc-gateway")) {
             handlers.add(gateway.newHandler());
@@ -402,10 +404,10 @@ public final class Cetera implements AutoCloseable {
 
     /// Serves the metrics URLs immediately, before clients are served, so that monitoring can observe a member
     /// without a leader.
-    private void serveMeasuring(Listeners listeners, Node node) throws IOException {
+    private void serveMetrics(Listeners listeners, Node node) throws IOException {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT);
-            otherPorts.add(port);
+            metricsListeners.add(port);
             port.serve(OpsRoutes.metrics(node, metrics));
             LOG.info("listening for metrics on " + url);
         }
@@ -419,7 +421,7 @@ public final class Cetera implements AutoCloseable {
         return defaults().web(config.web());
     }
 
-    private void describe() {
+    private void logConfig() {
         var raft = config.raft();
         MEMBER_LOG.info("name = " + config.name());
         MEMBER_LOG.info("data dir = " + config.dataDir());
@@ -470,7 +472,7 @@ public final class Cetera implements AutoCloseable {
         metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
         metrics.learners.isLearner.follow(() -> node.isLearner() ? 1 : 0);
         metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);
-        metrics.server.clusterVersion(() -> series(node.clusterVersion()));
+        metrics.server.clusterVersion(() -> majorMinor(node.clusterVersion()));
         metrics.mvcc.currentRevision.follow(node::revision);
         metrics.v2.follow(() -> node.v2().store().stats());
         metrics.server.authRevision.follow(node::authRevision);
@@ -485,7 +487,7 @@ public final class Cetera implements AutoCloseable {
     }
 
     /// Returns the major and minor version, such as `3.3` for `3.3.0`, or an empty string if the version is undecided.
-    private static String series(String version) {
+    private static String majorMinor(String version) {
         int last = version.lastIndexOf('.');
         return last < 0 ? "" : version.substring(0, last);
     }
@@ -516,16 +518,16 @@ public final class Cetera implements AutoCloseable {
         }
         closed = true;
         // Defer any interrupt until the end. Otherwise the steps below would abort and leak ports and threads.
-        boolean hurried = false;
+        boolean interrupted = false;
         try {
-            serveNoMore();
+            stopServing();
         } catch (InterruptedException _) {
-            hurried = true;
+            interrupted = true;
             if (clientPort != null) {
                 clientPort.close();
             }
         }
-        hurried |= Thread.interrupted();
+        interrupted |= Thread.interrupted();
         try {
             if (member != null) {
                 member.close();
@@ -533,18 +535,18 @@ public final class Cetera implements AutoCloseable {
         } catch (IOException failed) {
             MEMBER_LOG.error("failed to stop gracefully (" + failed.getMessage() + ")");
         } catch (InterruptedException _) {
-            hurried = true;
+            interrupted = true;
         } finally {
-            hurried |= Thread.interrupted();
-            letGo();
-            neverServes(new IOException("the member was closed"));
-            if (hurried) {
+            interrupted |= Thread.interrupted();
+            closeNetwork();
+            failServing(new IOException("the member was closed"));
+            if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    private void serveNoMore() throws InterruptedException {
+    private void stopServing() throws InterruptedException {
         // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
         handOver();
         if (clientPort != null) {
@@ -566,17 +568,17 @@ public final class Cetera implements AutoCloseable {
         }
     }
 
-    private void letGo() {
-        if (link != null) {
-            link.close();
+    private void closeNetwork() {
+        if (transport != null) {
+            transport.close();
         }
-        if (calls != null) {
-            calls.close();
+        if (peerClient != null) {
+            peerClient.close();
         }
         if (peerPort != null) {
             peerPort.close();
         }
-        otherPorts.forEach(HttpListener::close);
+        metricsListeners.forEach(HttpListener::close);
         eventLoops.close();
     }
 

@@ -57,12 +57,12 @@ final class DiskMember implements NodeFactory.Running {
 
     static DiskMember start(Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
             throws IOException {
-        var counting = new PrometheusNodeMetrics(metrics);
+        var nodeMetrics = new PrometheusNodeMetrics(metrics);
         var feed = new WatchFeed();
         var changed = new ChangeListener() {
             @Override
             public void accept(Changes changes) {
-                counting.count(changes);
+                nodeMetrics.count(changes);
                 feed.accept(changes);
             }
 
@@ -77,10 +77,10 @@ final class DiskMember implements NodeFactory.Running {
             LOG.warning("simple token is not cryptographically signed");
         }
         long seed = ThreadLocalRandom.current().nextLong();
-        var around = NodeEnvironment.of(TimeSource.system(), peerAccess.link(), peerAccess.peers(), seed, end)
+        var environment = NodeEnvironment.of(TimeSource.system(), peerAccess.link(), peerAccess.peers(), seed, end)
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
-                .withMeters(counting)
+                .withMeters(nodeMetrics)
                 .withBeforePublished(peerAccess.acceptClients())
                 .withRemoved(() -> end.accept(new RemovedException()));
         var settings = memberConfig(config);
@@ -90,11 +90,12 @@ final class DiskMember implements NodeFactory.Running {
         boolean started = false;
         try {
             var tuning = new Tuning(config.settings());
-            member = MemberRuntime.start(tuning.disk(reclaimer.disk()), settings, changed, tuning.environment(around));
+            member = MemberRuntime.start(
+                    tuning.disk(reclaimer.disk()), settings, changed, tuning.environment(environment));
             var limits =
                     new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
             var watches = watches(member, feed, config, limits);
-            counting.follow(member, watches, settings);
+            nodeMetrics.follow(member, watches, settings);
             started = true;
             return new DiskMember(member, watches, limits, reclaimer);
         } finally {
@@ -108,17 +109,17 @@ final class DiskMember implements NodeFactory.Running {
     }
 
     private static WatchLoop watches(MemberRuntime member, WatchFeed feed, Config config, RpcLimits limits) {
-        var who = WatchContext.of(member.node());
+        var watchContext = WatchContext.of(member.node());
         var watches = new WatchLoop(
-                around -> feed.join(
+                environment -> feed.join(
                         member.store(),
                         EventRing::new,
-                        who,
+                        watchContext,
                         WatchLimits.DEFAULTS
                                 .withResponseBytes(limits.maxMessageBytes())
                                 .withProgressIntervalNanos(config.progressIntervalNanos()),
                         config.raft().electionMillis() * 1_000_000,
-                        around),
+                        environment),
                 member::fail);
         watches.start();
         return watches;

@@ -133,7 +133,7 @@ final class Listeners {
         var addresses = new ArrayList<MuxListener.Address>();
         for (var url : config.addresses().listenPeer()) {
             if (url.scheme().equals("http")) {
-                warnOfClear("peer", url, peers, "Ignored peer key/cert files.", "--peer-client-cert-auth");
+                warnIfTlsIgnored("peer", url, peers, "Ignored peer key/cert files.", "--peer-client-cert-auth");
             }
             if (url.isSecure() && tls == null) {
                 var names = TlsSettings.peerNames(config);
@@ -174,10 +174,10 @@ final class Listeners {
                 serves,
                 reusesPort(),
                 maxStreams <= 0 ? Integer.MAX_VALUE : Math.clamp(maxStreams, 1, Integer.MAX_VALUE));
-        var guards = new LinkedHashMap<String, MuxListener.Address>();
+        var byAddress = new LinkedHashMap<String, MuxListener.Address>();
         for (var url : urls) {
             if (!url.isSecure()) {
-                warnOfClear("client", url, clients, "Ignored key/cert files.", "--client-cert-auth");
+                warnIfTlsIgnored("client", url, clients, "Ignored key/cert files.", "--client-cert-auth");
             } else if (clients.isEmpty()) {
                 throw new IOException("TLS key/cert (--cert-file, --key-file) must be provided for client url " + url
                         + " with HTTPs scheme");
@@ -185,13 +185,13 @@ final class Listeners {
             var listenerSecurity = url.isSecure()
                     ? new ListenerSecurity(clientTls(url), ListenerSecurity.Clear.REFUSED)
                     : ListenerSecurity.NONE;
-            guards.merge(
+            byAddress.merge(
                     url.address(),
                     new MuxListener.Address(socket(url), url.address(), listenerSecurity, options),
                     (first, second) -> new MuxListener.Address(
                             first.socket(), first.shown(), first.guard().and(second.guard()), options));
         }
-        return List.copyOf(guards.values());
+        return List.copyOf(byAddress.values());
     }
 
     /// Returns the listen address for a metrics URL.
@@ -219,7 +219,7 @@ final class Listeners {
     }
 
     /// Logs the client TLS settings. Called once the member is running.
-    void describeClients() {
+    void logClientTls() {
         if (!clients.isEmpty()) {
             LOG.info("ClientTLS: " + shown(clients));
         }
@@ -237,8 +237,8 @@ final class Listeners {
         return strict.equals(side) ? tls : tls.unless(trustedCaRequiresCerts, ServerTls.open(strict, policy, rules));
     }
 
-    private static void warnOfClear(String who, Url url, Config.Tls side, String ignored, String flag) {
-        var scheme = "The scheme of " + who + " url " + url + " is HTTP while ";
+    private static void warnIfTlsIgnored(String kind, Url url, Config.Tls side, String ignored, String flag) {
+        var scheme = "The scheme of " + kind + " url " + url + " is HTTP while ";
         if (!side.isEmpty()) {
             LOG.warning(scheme + "peer key/cert files are presented. " + ignored);
         }

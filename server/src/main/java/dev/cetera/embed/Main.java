@@ -73,7 +73,7 @@ public final class Main {
     ///
     /// @return the exit code, or 128 plus the signal number if a signal stopped it
     int run(List<String> args, Map<String, String> environment) {
-        var manager = SystemdNotifier.of(environment);
+        var systemd = SystemdNotifier.of(environment);
         return switch (CommandLine.read(args, environment)) {
             case Outcome.Print(var onOut, var onErr) -> {
                 err.print(onErr);
@@ -87,7 +87,7 @@ public final class Main {
                 yield EXIT_UNREADABLE;
             }
             case Outcome.Contradiction(var message, var hint, var notes) -> {
-                var logs = Logs.install(err, manager.errorsReader());
+                var logs = Logs.install(err, systemd.errorsReader());
                 notes.forEach(Main::log);
                 LOG.error("error verifying flags, " + message + ". See 'etcd --help'.");
                 if (hint != null) {
@@ -97,26 +97,26 @@ public final class Main {
                 yield EXIT_FATAL;
             }
             case Outcome.Fatal(var source, var message, int code, var notes) -> {
-                var logs = Logs.install(err, manager.errorsReader());
+                var logs = Logs.install(err, systemd.errorsReader());
                 notes.forEach(Main::log);
                 Log.of(source).critical(message);
                 logs.flush();
                 yield code;
             }
-            case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, manager.errorsReader()), manager);
-            case Outcome.Run(var config, var notes) -> serve(config, notes, manager);
+            case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.errorsReader()), systemd);
+            case Outcome.Run(var config, var notes) -> serve(config, notes, systemd);
         };
     }
 
-    private int serve(Config config, List<Note> notes, SystemdNotifier manager) {
+    private int serve(Config config, List<Note> notes, SystemdNotifier systemd) {
         var logging = config.logging();
         var setup = new LogSetup(config);
         var release = DiskMember.estimateRelease(config);
         Logs logs;
         try {
-            logs = setup.install(out, err, manager.errorsReader(), release);
+            logs = setup.install(out, err, systemd.errorsReader(), release);
         } catch (IOException failed) {
-            var fallback = Logs.install(err, manager.errorsReader());
+            var fallback = Logs.install(err, systemd.errorsReader());
             LOG.critical(String.valueOf(failed.getMessage()));
             fallback.flush();
             return EXIT_FATAL;
@@ -124,28 +124,28 @@ public final class Main {
         notes.stream().filter(note -> note.moment() == Moment.READING).forEach(Main::log);
         logs.level(setup.level());
         if (!logging.packageLevels().isEmpty()) {
-            var wrong = logs.packageLevels(logging.packageLevels());
-            if (wrong != null) {
-                LOG.warning("couldn't parse log level string: " + wrong + ", continuing with default levels");
+            var levelError = logs.packageLevels(logging.packageLevels());
+            if (levelError != null) {
+                LOG.warning("couldn't parse log level string: " + levelError + ", continuing with default levels");
             }
         }
-        greet(config, release);
+        logBanner(config, release);
         notes.stream().filter(note -> note.moment() == Moment.STARTING).forEach(Main::log);
         try {
             if (V2ProxyStep.isProxy(config)) {
-                return serveProxy(config, manager);
+                return serveProxy(config, systemd);
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = DiscoveryStep.run(config);
-            return serve(discovered, setup.following(factory, logs), logs, manager);
+            return serve(discovered, setup.following(factory, logs), logs, systemd);
         } catch (IOException failed) {
             if (failed instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
                 LOG.notice("discovery cluster full, falling back to proxy");
-                return serveProxy(config, manager);
+                return serveProxy(config, systemd);
             }
             LOG.critical(reason(failed));
             return EXIT_FATAL;
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return EXIT_FATAL;
         } finally {
@@ -153,7 +153,7 @@ public final class Main {
         }
     }
 
-    private int serve(Config config, NodeFactory nodes, Logs logs, SystemdNotifier manager)
+    private int serve(Config config, NodeFactory nodes, Logs logs, SystemdNotifier systemd)
             throws InterruptedException {
         var end = new CompletableFuture<Integer>();
         Signals.handle(signal -> {
@@ -175,11 +175,11 @@ public final class Main {
             LOG.critical(reason(failed));
             return EXIT_FATAL;
         }
-        var _ = cetera.serving().thenRun(manager::ready);
+        var _ = cetera.serving().thenRun(systemd::ready);
         int code = end.join();
         if (code > EXIT_BY_SIGNAL) {
             SIGNAL_LOG.notice("received " + Signals.name(code - EXIT_BY_SIGNAL) + " signal, shutting down...");
-            manager.stopping();
+            systemd.stopping();
             cetera.close();
             return ProcessHandle.current().pid() == 1 ? 0 : code;
         }
@@ -189,15 +189,17 @@ public final class Main {
         return code; // a failed member is not closed gracefully, because nothing more may be written
     }
 
-    private static int serveProxy(Config config, SystemdNotifier manager) {
-        return ProxyProgram.run((eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close, manager);
+    private static int serveProxy(Config config, SystemdNotifier systemd) {
+        return ProxyProgram.run((eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close, systemd);
     }
 
     static String reason(Throwable failed) {
-        return failed instanceof IOException told && told.getMessage() != null ? IoErrors.of(told) : failed.toString();
+        return failed instanceof IOException ioException && ioException.getMessage() != null
+                ? IoErrors.of(ioException)
+                : failed.toString();
     }
 
-    private static void greet(Config config, Version release) {
+    private static void logBanner(Config config, Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
         boolean isNew = Cetera.isNew(config);
         boolean joins = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;

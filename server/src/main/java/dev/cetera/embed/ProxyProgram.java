@@ -32,21 +32,21 @@ final class ProxyProgram {
     private ProxyProgram() {}
 
     /// Runs the gateway or the gRPC proxy, and returns the exit code.
-    static int run(Outcome.Proxy command, Logs logs, SystemdNotifier manager) {
+    static int run(Outcome.Proxy command, Logs logs, SystemdNotifier systemd) {
         boolean grpc = command.command() == ProxyCommand.GRPC_PROXY;
         logs.level(grpc && command.settings().bool("debug") ? LogLevel.DEBUG : LogLevel.INFO);
         try {
             return run(
                     (eventLoops, fatal) ->
                             grpc ? grpcProxy(command, eventLoops, fatal)::close : gateway(command, eventLoops)::close,
-                    manager);
+                    systemd);
         } finally {
             logs.flush();
         }
     }
 
     /// Runs a proxy and returns the exit code, or 128 plus the signal number if a signal stopped it.
-    static int run(Starter starter, SystemdNotifier manager) {
+    static int run(Starter starter, SystemdNotifier systemd) {
         var end = new CompletableFuture<Integer>();
         try (var eventLoops = EventLoops.forProxy()) {
             var stop = starter.start(eventLoops, why -> {
@@ -58,9 +58,9 @@ final class ProxyProgram {
                     Signals.die(signal);
                 }
             });
-            manager.ready();
+            systemd.ready();
             int code = end.join();
-            manager.stopping();
+            systemd.stopping();
             stop.run();
             return code > Main.EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
         } catch (IOException failed) {

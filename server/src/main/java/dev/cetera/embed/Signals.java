@@ -17,7 +17,7 @@ final class Signals {
     static final int INTERRUPT = 2;
     static final int TERMINATE = 15;
 
-    private static final Map<String, Integer> TAKEN = Map.of("INT", INTERRUPT, "TERM", TERMINATE);
+    private static final Map<String, Integer> HANDLED = Map.of("INT", INTERRUPT, "TERM", TERMINATE);
 
     private Signals() {}
 
@@ -65,11 +65,11 @@ final class Signals {
             var accept = MethodHandles.publicLookup()
                     .findVirtual(IntConsumer.class, "accept", MethodType.methodType(void.class, int.class))
                     .bindTo(received);
-            for (var taken : TAKEN.entrySet()) {
-                var told = MethodHandles.dropArguments(
-                        MethodHandles.insertArguments(accept, 0, (int) taken.getValue()), 0, signalType);
-                var signal = signalType.getConstructor(String.class).newInstance(taken.getKey());
-                handle.invoke(null, signal, MethodHandleProxies.asInterfaceInstance(handlerType, told));
+            for (var entry : HANDLED.entrySet()) {
+                var handler = MethodHandles.dropArguments(
+                        MethodHandles.insertArguments(accept, 0, (int) entry.getValue()), 0, signalType);
+                var signal = signalType.getConstructor(String.class).newInstance(entry.getKey());
+                handle.invoke(null, signal, MethodHandleProxies.asInterfaceInstance(handlerType, handler));
             }
         } catch (ReflectiveOperationException absent) {
             throw new IllegalStateException("this JVM cannot handle signals", absent);

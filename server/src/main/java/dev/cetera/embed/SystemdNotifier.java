@@ -57,7 +57,7 @@ final class SystemdNotifier {
     /// Notifies systemd that the member is serving.
     void ready() {
         if (socket != null) {
-            tell("READY=1", 0);
+            sendState("READY=1", 0);
         } else if (service) {
             LOG.error("forgot to set Type=notify in systemd service file?");
         }
@@ -66,11 +66,11 @@ final class SystemdNotifier {
     /// Notifies systemd that the process is stopping. The notification is optional, so this never blocks.
     void stopping() {
         if (socket != null) {
-            tell("STOPPING=1", MSG_DONTWAIT);
+            sendState("STOPPING=1", MSG_DONTWAIT);
         }
     }
 
-    private void tell(String state, int flags) {
+    private void sendState(String state, int flags) {
         var name = String.valueOf(socket);
         if (!UnixDatagrams.send(name, state.getBytes(StandardCharsets.UTF_8), flags)) {
             LOG.error("failed to notify systemd for readiness: " + name + " cannot be reached");

@@ -62,7 +62,7 @@ final class TrainingRun {
         });
         var trainingRun = new TrainingRun(ports.get(0));
         trainingRun.awaitServing();
-        trainingRun.use();
+        trainingRun.sendWorkload();
         var served = new ArrayList<>(ports.subList(0, 2));
         if (List.of(args).contains("cluster")) {
             served.addAll(startCluster(directory));
@@ -140,7 +140,7 @@ final class TrainingRun {
     private void awaitServing() throws InterruptedException {
         while (true) {
             try {
-                if (ask("GET /health HTTP/1.1", "").contains("true")) {
+                if (send("GET /health HTTP/1.1", "").contains("true")) {
                     return;
                 }
             } catch (IOException notYet) {
@@ -151,7 +151,7 @@ final class TrainingRun {
     }
 
     /// Sends the most common requests through the gateway, which calls the same services as gRPC.
-    private void use() throws IOException {
+    private void sendWorkload() throws IOException {
         for (int i = 0; i < 20; i++) {
             expect("\"revision\"", post("kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}"));
             expect("dmFsdWU=", post("kv/range", "{\"key\":\"a2V5\"}"));
@@ -161,40 +161,40 @@ final class TrainingRun {
                  "success":[{"request_put":{"key":"a2V5","value":"dmFsdWU="}}]}"""));
         expect("\"ID\"", post("lease/grant", "{\"TTL\":60}"));
         expect("\"created\"", post("watch", "{\"create_request\":{\"key\":\"a2V5\",\"start_revision\":1}}"));
-        expect("etcd_server_has_leader", ask("GET /metrics HTTP/1.1", ""));
-        expect("etcdserver", ask("GET /version HTTP/1.1", ""));
+        expect("etcd_server_has_leader", send("GET /metrics HTTP/1.1", ""));
+        expect("etcdserver", send("GET /version HTTP/1.1", ""));
     }
 
     private String post(String method, String json) throws IOException {
-        return ask("POST /v3beta/" + method + " HTTP/1.1", json);
+        return send("POST /v3beta/" + method + " HTTP/1.1", json);
     }
 
-    private static void expect(String part, String answer) throws IOException {
-        if (!answer.contains(part)) {
-            throw new IOException("expected " + part + " in " + answer);
+    private static void expect(String part, String response) throws IOException {
+        if (!response.contains(part)) {
+            throw new IOException("expected " + part + " in " + response);
         }
     }
 
     /// Sends an HTTP request and returns the raw response, or only its beginning for a watch.
-    private String ask(String request, String body) throws IOException {
+    private String send(String request, String body) throws IOException {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             var head = request + "\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n"
                     + "Content-Length: " + body.length() + "\r\n\r\n";
             socket.getOutputStream().write((head + body).getBytes(StandardCharsets.UTF_8));
-            return answer(socket.getInputStream());
+            return readResponse(socket.getInputStream());
         }
     }
 
-    private static String answer(InputStream in) throws IOException {
+    private static String readResponse(InputStream in) throws IOException {
         var all = new StringBuilder();
-        var piece = new byte[1 << 16];
-        int length = in.read(piece);
+        var buffer = new byte[1 << 16];
+        int length = in.read(buffer);
         while (length >= 0) {
-            all.append(new String(piece, 0, length, StandardCharsets.UTF_8));
+            all.append(new String(buffer, 0, length, StandardCharsets.UTF_8));
             if (all.indexOf("\"created\"") >= 0) {
                 break;
             }
-            length = in.read(piece);
+            length = in.read(buffer);
         }
         return all.toString();
     }

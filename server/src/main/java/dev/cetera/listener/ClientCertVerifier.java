@@ -21,8 +21,8 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private final String endpoint;
     private final String serverName;
     private final TlsDetector.HandlerFactory handlerFactory;
-    private final Queue<Object> held = new ArrayDeque<>();
-    private boolean over;
+    private final Queue<Object> pending = new ArrayDeque<>();
+    private boolean done;
 
     ClientCertVerifier(ServerTls tls, String endpoint, String serverName, TlsDetector.HandlerFactory handlerFactory) {
         this.tls = tls;
@@ -38,34 +38,34 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         } else if (handshake.isSuccess()) {
             admit(ctx, session(ctx));
         } else {
-            refuse(ctx, handshake.cause(), session(ctx));
+            reject(ctx, handshake.cause(), session(ctx));
         }
     }
 
     private static SSLSession session(ChannelHandlerContext ctx) {
         var engine = ctx.pipeline().get(SslHandler.class).engine();
-        var begun = engine.getHandshakeSession();
-        return begun != null ? begun : engine.getSession();
+        var handshakeSession = engine.getHandshakeSession();
+        return handshakeSession != null ? handshakeSession : engine.getSession();
     }
 
     private void admit(ChannelHandlerContext ctx, SSLSession session) {
         if (!tls.looksUpNames()) {
-            decide(ctx, session, verdict(ctx, session));
+            decide(ctx, session, check(ctx, session));
             return;
         }
         ctx.channel().config().setAutoRead(false);
         // DNS lookups block, so run the check off the event loop.
         Thread.ofVirtual().name("tls-names").start(() -> {
-            var verdict = verdict(ctx, session);
+            var rejection = check(ctx, session);
             ctx.executor().execute(() -> {
                 ctx.channel().config().setAutoRead(true);
-                decide(ctx, session, verdict);
+                decide(ctx, session, rejection);
             });
         });
     }
 
     /// Returns the reason to reject the connection, or null if it is accepted.
-    private @Nullable TlsException verdict(ChannelHandlerContext ctx, SSLSession session) {
+    private @Nullable TlsException check(ChannelHandlerContext ctx, SSLSession session) {
         try {
             tls.admit(session, ctx.channel().remoteAddress());
             return null;
@@ -74,55 +74,55 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void decide(ChannelHandlerContext ctx, SSLSession session, @Nullable TlsException verdict) {
-        if (over || ctx.isRemoved()) {
+    private void decide(ChannelHandlerContext ctx, SSLSession session, @Nullable TlsException rejection) {
+        if (done || ctx.isRemoved()) {
             return;
         }
-        if (verdict != null) {
-            refuse(ctx, verdict, session);
+        if (rejection != null) {
+            reject(ctx, rejection, session);
             return;
         }
-        over = true;
+        done = true;
         TlsState.begin(ctx.channel(), session);
         ctx.pipeline().addAfter(ctx.name(), null, handlerFactory.handler(session));
-        for (var message = held.poll(); message != null; message = held.poll()) {
+        for (var message = pending.poll(); message != null; message = pending.poll()) {
             ctx.fireChannelRead(message);
         }
         ctx.fireChannelReadComplete();
         ctx.pipeline().remove(this);
     }
 
-    private void refuse(ChannelHandlerContext ctx, Throwable why, SSLSession session) {
-        if (!over) {
-            over = true;
+    private void reject(ChannelHandlerContext ctx, Throwable why, SSLSession session) {
+        if (!done) {
+            done = true;
             TlsDetector.reject(ctx.channel(), endpoint, why, serverName, session);
         }
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (over) {
+        if (done) {
             ReferenceCountUtil.release(message);
         } else {
-            held.add(message);
+            pending.add(message);
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        refuse(ctx, new ClosedChannelException(), session(ctx));
+        reject(ctx, new ClosedChannelException(), session(ctx));
         ctx.fireChannelInactive();
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
-        held.forEach(ReferenceCountUtil::release);
-        held.clear();
+        pending.forEach(ReferenceCountUtil::release);
+        pending.clear();
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        refuse(ctx, cause, session(ctx));
+        reject(ctx, cause, session(ctx));
         var _ = ctx.close();
     }
 }

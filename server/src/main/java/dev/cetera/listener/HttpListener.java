@@ -39,7 +39,7 @@ public final class HttpListener implements AutoCloseable {
             throws BindFailure {
         bound = address.socket();
         var gate = new ConnectionGate(opened);
-        var lines = new ListenerContext(
+        var context = new ListenerContext(
                 "client",
                 gate,
                 () -> opened.getNow(null),
@@ -61,13 +61,14 @@ public final class HttpListener implements AutoCloseable {
         var bootstrap = new ServerBootstrap()
                 .group(eventLoops.acceptors(), eventLoops.workers())
                 .channel(eventLoops.channelType(bound))
-                .handler(lines.limit())
+                .handler(context.limit())
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         connections.add(channel);
                         channel.pipeline()
-                                .addLast(TlsDetector.of(address.guard(), lines, Protocols.HTTP_1, _ -> inside(lines)));
+                                .addLast(TlsDetector.of(
+                                        address.guard(), context, Protocols.HTTP_1, _ -> httpInitializer(context)));
                     }
                 });
         if (bound instanceof InetSocketAddress) {
@@ -85,14 +86,14 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /// Returns a handler that replaces itself with the HTTP pipeline.
-    private static ChannelHandler inside(ListenerContext lines) {
+    private static ChannelHandler httpInitializer(ListenerContext context) {
         return new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerAdded(ChannelHandlerContext ctx) {
-                lines.heard().hold(ctx.channel());
+                context.heard().hold(ctx.channel());
                 var handlers = HttpPipeline.handlers(
-                        lines.pages(), List.of(), lines.times().requestMillis());
-                ctx.pipeline().addLast(new FirstByteTimeout(lines));
+                        context.pages(), List.of(), context.times().requestMillis());
+                ctx.pipeline().addLast(new FirstByteTimeout(context));
                 for (var handler : handlers) {
                     ctx.pipeline().addLast(handler);
                 }
@@ -103,17 +104,17 @@ public final class HttpListener implements AutoCloseable {
 
     /// Closes a connection that sends no data in time. Confined to the event loop.
     private static final class FirstByteTimeout extends ChannelInboundHandlerAdapter {
-        private final ListenerContext lines;
+        private final ListenerContext context;
         private final ConnectionDeadline deadline;
 
-        FirstByteTimeout(ListenerContext lines) {
-            this.lines = lines;
-            this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
+        FirstByteTimeout(ListenerContext context) {
+            this.context = context;
+            this.deadline = new ConnectionDeadline(context.times().firstBytesMillis());
         }
 
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
-            deadline.startWhenOpen(lines.heard(), ctx);
+            deadline.startWhenOpen(context.heard(), ctx);
         }
 
         @Override

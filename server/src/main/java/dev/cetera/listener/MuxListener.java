@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class MuxListener implements AutoCloseable {
     /// Messages up to this multiple of etcd's size limit are still read, so that they can be rejected with etcd's
     /// error message.
-    private static final int REFUSABLE = 4;
+    private static final int OVERSIZE_FACTOR = 4;
 
     /// The metadata limit per call. Netty fails a call that exceeds it, and closes the connection, with all calls
     /// that share it, at 25% more. The limit is therefore higher than what proxies forward by default.
@@ -63,21 +63,21 @@ public final class MuxListener implements AutoCloseable {
 
     /// The maximum number of RST_STREAM frames per window: 1,000 a second, which may arrive in one burst. More is
     /// treated as a rapid reset attack, because starting and canceling a call costs the client nothing.
-    private static final int MOST_RESETS = 10_000;
+    private static final int MAX_RESETS = 10_000;
 
-    private static final int RESETS_SECONDS = 10;
+    private static final int RESET_WINDOW_SECONDS = 10;
 
     private static final int BACKLOG = 1024;
 
     /// The TCP keepalive idle time and probe interval, as in etcd. Middleboxes drop connections that stay idle
     /// longer, and a client that loses power never closes its connection.
-    private static final int PROBE_SECONDS = 30;
+    private static final int TCP_KEEPALIVE_SECONDS = 30;
 
     private static final long POLL_MILLIS = 10;
 
     /// The time allowed at shutdown for flushing completed HTTP/1.1 responses. Streaming responses cannot be
     /// distinguished from them and get the same time.
-    private static final long LAST_ANSWERS_MILLIS = 1000;
+    private static final long RESPONSE_FLUSH_MILLIS = 1000;
 
     /// The default minimum ping interval of etcd's gRPC library.
     private static final long LIBRARY_MIN_TIME_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -134,7 +134,7 @@ public final class MuxListener implements AutoCloseable {
     private MuxListener(
             List<Address> addresses,
             List<ListenSocket> sockets,
-            ListenerContext lines,
+            ListenerContext context,
             CompletableFuture<HttpRouter> opened,
             DeferredRegistry services) {
         this.sockets = sockets;
@@ -143,8 +143,8 @@ public final class MuxListener implements AutoCloseable {
                 .map(Address::socket)
                 .filter(address -> !(address instanceof InetSocketAddress))
                 .toList();
-        this.plain = lines.plain();
-        this.grpc = lines.grpc();
+        this.plain = context.plain();
+        this.grpc = context.grpc();
         this.opened = opened;
         this.services = services;
     }
@@ -183,7 +183,7 @@ public final class MuxListener implements AutoCloseable {
         var opened = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
         var gate = new ConnectionGate(opened);
-        var lines = new ListenerContext(
+        var context = new ListenerContext(
                 "client",
                 gate,
                 () -> opened.getNow(null),
@@ -201,10 +201,10 @@ public final class MuxListener implements AutoCloseable {
         var sockets = bind(
                 addresses,
                 ListenSocket::reserve,
-                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, lines, services)
+                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, services)
                         .workerEventLoopGroup(eventLoops.workers())
                         .addStreamTracerFactory(bytes));
-        return new MuxListener(addresses, sockets, lines, opened, services);
+        return new MuxListener(addresses, sockets, context, opened, services);
     }
 
     /// Binds all peer addresses. Until [#serve], gRPC connections wait and HTTP/1.1 requests follow
@@ -226,7 +226,7 @@ public final class MuxListener implements AutoCloseable {
         var opened = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
         var first = startupPolicy.router(opened, release);
-        var lines = new ListenerContext(
+        var context = new ListenerContext(
                 "peer",
                 new ConnectionGate(CompletableFuture.completedFuture(first)),
                 () -> opened.getNow(first),
@@ -243,9 +243,9 @@ public final class MuxListener implements AutoCloseable {
         var sockets = bind(
                 addresses,
                 ListenSocket::listen,
-                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, lines, services)
+                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, services)
                         .workerEventLoopGroup(eventLoops.members()));
-        return new MuxListener(addresses, sockets, lines, opened, services);
+        return new MuxListener(addresses, sockets, context, opened, services);
     }
 
     /// Returns a server builder with everything configured except the worker event loops.
@@ -254,26 +254,26 @@ public final class MuxListener implements AutoCloseable {
             Address address,
             int maxMessageBytes,
             KeepAlive keepAlive,
-            ListenerContext lines,
+            ListenerContext context,
             DeferredRegistry services) {
         long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : LIBRARY_MIN_TIME_NANOS;
         var credentials =
-                InternalNettyServerCredentials.create(ProtocolDetector.negotiator(lines, address, minPingNanos));
+                InternalNettyServerCredentials.create(ProtocolDetector.negotiator(context, address, minPingNanos));
         var channels = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())
                 .channelFactory(() -> {
                     var listening = channels.newChannel();
-                    listening.pipeline().addLast(lines.limit());
+                    listening.pipeline().addLast(context.limit());
                     return listening;
                 })
                 .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
                 .directExecutor()
                 .maxConcurrentCallsPerConnection(address.options().maxStreams())
-                .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) REFUSABLE * maxMessageBytes))
+                .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) OVERSIZE_FACTOR * maxMessageBytes))
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .decompressorRegistry(DECOMPRESSORS)
-                .maxRstFramesPerWindow(MOST_RESETS, RESETS_SECONDS)
+                .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
                 .handshakeTimeout(1, TimeUnit.DAYS) // ProtocolDetector has its own, started when the gate opens
                 .fallbackHandlerRegistry(services);
         if (address.socket() instanceof InetSocketAddress) {
@@ -281,9 +281,9 @@ public final class MuxListener implements AutoCloseable {
             if (address.options().reusePort()) {
                 builder.withOption(EventLoops.reusePort(), true);
             }
-            EventLoops.probing().forEach(option -> builder.withChildOption(option, PROBE_SECONDS));
+            EventLoops.probing().forEach(option -> builder.withChildOption(option, TCP_KEEPALIVE_SECONDS));
         }
-        pings(builder, keepAlive);
+        configureKeepAlive(builder, keepAlive);
         return builder;
     }
 
@@ -311,7 +311,7 @@ public final class MuxListener implements AutoCloseable {
         return List.copyOf(sockets);
     }
 
-    private static void pings(NettyServerBuilder builder, KeepAlive keepAlive) {
+    private static void configureKeepAlive(NettyServerBuilder builder, KeepAlive keepAlive) {
         // The clients' pings are limited by PingPolicy, not by grpc-java.
         builder.permitKeepAliveTime(0, TimeUnit.NANOSECONDS).permitKeepAliveWithoutCalls(true);
         if (keepAlive.intervalNanos() > 0 && keepAlive.timeoutNanos() > 0) {
@@ -367,7 +367,7 @@ public final class MuxListener implements AutoCloseable {
                     && !server.awaitTermination(POLL_MILLIS, TimeUnit.MILLISECONDS)) {}
         }
         while (ending.getAsLong() > 0 && System.nanoTime() < deadline && !plainEnded.await(POLL_MILLIS)) {}
-        var _ = plainEnded.await(LAST_ANSWERS_MILLIS);
+        var _ = plainEnded.await(RESPONSE_FLUSH_MILLIS);
         close();
     }
 

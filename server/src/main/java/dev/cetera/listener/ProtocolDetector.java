@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
 /// connection's event loop.
 final class ProtocolDetector extends ByteToMessageDecoder {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-    private static final Class<?> ANNOUNCEMENT =
+    private static final Class<?> NEGOTIATION_EVENT =
             InternalProtocolNegotiationEvent.getDefault().getClass();
 
     private final GrpcHttp2ConnectionHandler grpc;
-    private final ListenerContext lines;
+    private final ListenerContext context;
     private final @Nullable SSLSession session;
     private final Serves serves;
     private final long minPingNanos;
@@ -43,20 +43,20 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private ProtocolDetector(
             GrpcHttp2ConnectionHandler grpc,
-            ListenerContext lines,
+            ListenerContext context,
             @Nullable SSLSession session,
             Serves serves,
             long minPingNanos) {
         this.serves = serves;
         this.minPingNanos = minPingNanos;
         this.grpc = grpc;
-        this.lines = lines;
+        this.context = context;
         this.session = session;
-        this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
+        this.deadline = new ConnectionDeadline(context.times().firstBytesMillis());
     }
 
     /// Returns a replacement for gRPC's protocol negotiator.
-    static ProtocolNegotiator negotiator(ListenerContext lines, MuxListener.Address address, long minPingNanos) {
+    static ProtocolNegotiator negotiator(ListenerContext context, MuxListener.Address address, long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
             @Override
@@ -68,10 +68,10 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
                 return TlsDetector.of(
                         address.guard(),
-                        lines,
+                        context,
                         Protocols.HTTP_1_AND_2,
                         session -> new ProtocolDetector(
-                                grpc, lines, session, address.options().serves(), minPingNanos));
+                                grpc, context, session, address.options().serves(), minPingNanos));
             }
 
             @Override
@@ -82,19 +82,19 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     /// Returns whether `event` is gRPC's protocol negotiation event.
-    static boolean isAnnouncement(Object event) {
-        return ANNOUNCEMENT.isInstance(event);
+    static boolean isNegotiationEvent(Object event) {
+        return NEGOTIATION_EVENT.isInstance(event);
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        lines.heard().hold(ctx.channel());
-        deadline.startWhenOpen(lines.heard(), ctx);
+        context.heard().hold(ctx.channel());
+        deadline.startWhenOpen(context.heard(), ctx);
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (!isAnnouncement(event)) {
+        if (!isNegotiationEvent(event)) {
             ctx.fireUserEventTriggered(event);
         }
     }
@@ -116,11 +116,11 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             decide();
             if (serves == Serves.HTTP && session == null) {
                 var _ = ctx.close(); // cleartext HTTP/2 is for gRPC only
-            } else if (lines.calls().isOpen()) {
+            } else if (context.calls().isOpen()) {
                 becomeGrpc(ctx);
             } else {
-                lines.calls().hold(ctx.channel());
-                lines.calls().whenOpen(ctx.channel(), () -> becomeGrpc(ctx));
+                context.calls().hold(ctx.channel());
+                context.calls().whenOpen(ctx.channel(), () -> becomeGrpc(ctx));
             }
         }
     }
@@ -134,8 +134,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (ctx.isRemoved()) {
             return; // the connection closed while waiting
         }
-        lines.grpc().add(ctx.channel());
-        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, lines, session, serves, minPingNanos);
+        context.grpc().add(ctx.channel());
+        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, context, session, serves, minPingNanos);
         grpc.decoder().frameListener(streamDemultiplexer);
         streamDemultiplexer.await(ctx);
         ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
@@ -151,7 +151,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             var _ = ctx.close();
             return;
         }
-        lines.plain().add(ctx.channel());
+        context.plain().add(ctx.channel());
         grpc.notifyUnused(); // otherwise gRPC would close it on shutdown, possibly mid-response
         var pipeline = ctx.pipeline();
         // Remove gRPC's handlers, which would buffer all writes until negotiation completes.
@@ -159,7 +159,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             pipeline.removeLast();
         }
         var handlers = HttpPipeline.handlers(
-                lines.pages(), lines.front().get(), lines.times().requestMillis());
+                context.pages(), context.front().get(), context.times().requestMillis());
         for (var handler : handlers.reversed()) {
             pipeline.addAfter(ctx.name(), null, handler);
         }

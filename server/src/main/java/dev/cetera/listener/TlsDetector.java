@@ -30,7 +30,7 @@ final class TlsDetector extends ByteToMessageDecoder {
 
     private final ServerTls tls;
     private final ListenerSecurity.Clear clear;
-    private final ListenerContext lines;
+    private final ListenerContext context;
     private final Protocols protocols;
     private final HandlerFactory handlerFactory;
     private final ConnectionDeadline deadline;
@@ -48,38 +48,38 @@ final class TlsDetector extends ByteToMessageDecoder {
     private TlsDetector(
             ServerTls tls,
             ListenerSecurity.Clear clear,
-            ListenerContext lines,
+            ListenerContext context,
             Protocols protocols,
             HandlerFactory handlerFactory) {
         this.tls = tls;
         this.protocols = protocols;
         this.clear = clear;
-        this.lines = lines;
+        this.context = context;
         this.handlerFactory = handlerFactory;
-        this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
+        this.deadline = new ConnectionDeadline(context.times().firstBytesMillis());
     }
 
     /// Returns the first handler for a new connection.
     static ChannelHandler of(
             ListenerSecurity listenerSecurity,
-            ListenerContext lines,
+            ListenerContext context,
             Protocols protocols,
             HandlerFactory handlerFactory) {
         var tls = listenerSecurity.tls();
         return tls == null
                 ? handlerFactory.handler(null)
-                : new TlsDetector(tls, listenerSecurity.clear(), lines, protocols, handlerFactory);
+                : new TlsDetector(tls, listenerSecurity.clear(), context, protocols, handlerFactory);
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        lines.heard().hold(ctx.channel());
-        deadline.startWhenOpen(lines.heard(), ctx);
+        context.heard().hold(ctx.channel());
+        deadline.startWhenOpen(context.heard(), ctx);
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (!ProtocolDetector.isAnnouncement(event)) {
+        if (!ProtocolDetector.isNegotiationEvent(event)) {
             ctx.fireUserEventTriggered(event);
         }
     }
@@ -94,14 +94,14 @@ final class TlsDetector extends ByteToMessageDecoder {
         var pipeline = ctx.pipeline();
         if (in.getByte(in.readerIndex()) == HANDSHAKE) {
             // Skip the handshake tasks of connections that closed while queued, so that they do not delay others.
-            Executor whileOpen = task -> lines.handshakes().execute(() -> {
+            Executor whileOpen = task -> context.handshakes().execute(() -> {
                 if (ctx.channel().isOpen()) {
                     task.run();
                 }
             });
             var handler = tls.newHandler(
-                    ctx.alloc(), protocols, whileOpen, lines.times().firstBytesMillis());
-            var verifier = new ClientCertVerifier(tls, lines.endpoint(), ServerNames.requested(in), handlerFactory);
+                    ctx.alloc(), protocols, whileOpen, context.times().firstBytesMillis());
+            var verifier = new ClientCertVerifier(tls, context.endpoint(), ServerNames.requested(in), handlerFactory);
             pipeline.addAfter(ctx.name(), null, verifier);
             pipeline.addAfter(ctx.name(), null, handler);
             pipeline.remove(this); // forwards the buffered bytes
@@ -109,7 +109,7 @@ final class TlsDetector extends ByteToMessageDecoder {
             pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
             pipeline.remove(this);
         } else {
-            reject(ctx.channel(), lines.endpoint(), new NotSslRecordException(), "", null);
+            reject(ctx.channel(), context.endpoint(), new NotSslRecordException(), "", null);
             in.skipBytes(in.readableBytes());
         }
     }

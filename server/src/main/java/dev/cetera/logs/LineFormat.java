@@ -18,10 +18,10 @@ final class LineFormat extends Formatter {
     /// expands to a whole prefix.
     private static final int MAX_CHARS = 64 * 1024;
 
-    private final Function<LogRecord, String> beginning;
+    private final Function<LogRecord, String> linePrefix;
 
-    private LineFormat(Function<LogRecord, String> beginning) {
-        this.beginning = beginning;
+    private LineFormat(Function<LogRecord, String> linePrefix) {
+        this.linePrefix = linePrefix;
     }
 
     static LineFormat withTimes(ZoneId zone) {
@@ -37,7 +37,7 @@ final class LineFormat extends Formatter {
 
     @Override
     public String format(LogRecord record) {
-        var prefix = beginning.apply(record) + record.getLoggerName() + ": ";
+        var prefix = linePrefix.apply(record) + record.getLoggerName() + ": ";
         var text = record.getParameters() == null && record.getResourceBundle() == null
                 ? String.valueOf(record.getMessage())
                 : formatMessage(record);

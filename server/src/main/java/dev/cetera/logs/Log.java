@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class Log {
     /// The number of characters logged of a client-supplied name, enough to recognize it.
-    private static final int MAX_SHOWN = 128;
+    private static final int MAX_NAME_CHARS = 128;
 
     private static volatile String prefix = "";
 
@@ -31,8 +31,8 @@ public final class Log {
 
     /// Sanitizes a client-supplied name or key for logging by truncating it and replacing control characters.
     public static String shown(String chosen) {
-        var beginning = chosen.length() <= MAX_SHOWN ? chosen : chosen.substring(0, MAX_SHOWN) + "...";
-        return beginning.replaceAll("\\p{Cc}", "?");
+        var truncated = chosen.length() <= MAX_NAME_CHARS ? chosen : chosen.substring(0, MAX_NAME_CHARS) + "...";
+        return truncated.replaceAll("\\p{Cc}", "?");
     }
 
     public void critical(String text) {

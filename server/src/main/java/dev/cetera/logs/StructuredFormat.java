@@ -48,7 +48,7 @@ final class StructuredFormat {
                 + (RAFT.equals(record.getLoggerName()) ? "raft\t" : "")
                 + caller(origin)
                 + '\t'
-                + cut(event.message(), MAX_CHARS).replaceAll("\\p{Cc}", " ")
+                + truncate(event.message(), MAX_CHARS).replaceAll("\\p{Cc}", " ")
                 + (fields.isEmpty() ? "" : "\t{" + fields.substring(1) + "}")
                 + '\n';
     }
@@ -102,7 +102,7 @@ final class StructuredFormat {
         return ",\"stacktrace\":" + quote(trace.toString(), MAX_CHARS);
     }
 
-    private static String cut(String text, int maxChars) {
+    private static String truncate(String text, int maxChars) {
         return text.length() <= maxChars
                 ? text
                 : text.substring(0, maxChars) + "... (truncated, the full text has " + text.length() + " characters)";
@@ -111,7 +111,7 @@ final class StructuredFormat {
     /// Quotes a string as zap does. Unlike Go's JSON encoder, it does not escape `<`, `>` and `&`, so they remain
     /// searchable.
     static String quote(String text, int maxChars) {
-        var shown = cut(text, maxChars);
+        var shown = truncate(text, maxChars);
         var out = new StringBuilder("\"");
         for (int i = 0; i < shown.length(); i++) {
             char c = shown.charAt(i);

@@ -33,7 +33,7 @@ public final class ConnectionGate {
             all = Map.copyOf(waiting);
             waiting.clear();
         }
-        all.forEach((connection, its) -> its.forEach(connection.eventLoop()::execute));
+        all.forEach((connection, tasks) -> tasks.forEach(connection.eventLoop()::execute));
     }
 
     /// Suspends reading until the gate opens. Called on the channel's event loop while its pipeline is built.
@@ -46,22 +46,22 @@ public final class ConnectionGate {
 
     /// Runs a task on the connection's event loop once the gate is open, unless the connection closes while waiting.
     public void whenOpen(Channel connection, Runnable what) {
-        if (!waits(connection, what)) {
+        if (!enqueueIfClosed(connection, what)) {
             connection.eventLoop().execute(what);
         }
     }
 
-    private synchronized boolean waits(Channel connection, Runnable what) {
+    private synchronized boolean enqueueIfClosed(Channel connection, Runnable what) {
         if (open) {
             return false;
         }
-        var its = waiting.get(connection);
-        if (its == null) {
-            its = new ArrayList<>();
-            waiting.put(connection, its);
+        var tasks = waiting.get(connection);
+        if (tasks == null) {
+            tasks = new ArrayList<>();
+            waiting.put(connection, tasks);
             connection.closeFuture().addListener(_ -> forget(connection));
         }
-        its.add(what);
+        tasks.add(what);
         return true;
     }
 

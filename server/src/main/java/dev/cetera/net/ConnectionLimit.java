@@ -36,7 +36,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final long RESERVED = 150;
 
     /// The number of reserved descriptors that inbound peer connections may use.
-    private static final long FOR_MEMBERS = 50;
+    private static final long PEER_RESERVE = 50;
 
     /// The number of file descriptors that each event loop uses on Linux.
     private static final long FILES_PER_LOOP = 3;
@@ -47,17 +47,17 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// The time that a connection has to send its first request before it can be evicted.
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long LOOK_AGAIN_MILLIS = 250;
+    private static final long EVICTION_INTERVAL_MILLIS = 250;
 
     /// Each eviction pass closes about one in this many connections.
-    private static final int PORTION = 8;
+    private static final int EVICTION_DIVISOR = 8;
 
     /// The counter that tracks a connection.
     private static final AttributeKey<Count> COUNTED = AttributeKey.valueOf(ConnectionLimit.class, "counted");
 
     private final long most;
     private final Count count;
-    private final AtomicBoolean said = new AtomicBoolean();
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     /// The connection count shared by the limits of one process.
     private static final class Count {
@@ -68,31 +68,31 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         @GuardedBy("this")
         private final Map<Channel, Long> paused = new HashMap<>();
 
-        /// The listening channels for which [#makeRoom] is running or scheduled.
+        /// The listening channels for which [#evictIdle] is running or scheduled.
         @GuardedBy("this")
-        private final Set<Channel> looking = new HashSet<>();
+        private final Set<Channel> evicting = new HashSet<>();
 
         /// The connections that have not sent a request, with their accept times, oldest first.
         @GuardedBy("this")
-        private final Map<Channel, Long> silent = new LinkedHashMap<>();
+        private final Map<Channel, Long> awaitingRequest = new LinkedHashMap<>();
 
         /// Counts a new connection. Returns false if the limit is reached and its listening channel is paused.
         boolean enter(Channel connection, long most) {
             var listening = connection.parent();
             synchronized (this) {
                 open++;
-                silent.put(connection, now(listening));
+                awaitingRequest.put(connection, now(listening));
                 if (open < most) {
                     return true;
                 }
                 if (paused.put(listening, most) == null) {
                     listening.config().setAutoRead(false);
                 }
-                if (!looking.add(listening)) {
+                if (!evicting.add(listening)) {
                     return false;
                 }
             }
-            makeRoom(listening);
+            evictIdle(listening);
             return false;
         }
 
@@ -102,36 +102,38 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
         /// Closes the oldest connections that have not sent a request, and reschedules itself until the channel
         /// resumes accepting.
-        private void makeRoom(Channel listening) {
-            var longest = new ArrayList<Channel>();
+        private void evictIdle(Channel listening) {
+            var oldest = new ArrayList<Channel>();
             synchronized (this) {
                 if (!paused.containsKey(listening)) {
-                    looking.remove(listening);
+                    evicting.remove(listening);
                     return;
                 }
                 long now = now(listening);
-                for (var all = silent.entrySet().iterator(); all.hasNext(); ) {
+                for (var all = awaitingRequest.entrySet().iterator(); all.hasNext(); ) {
                     var each = all.next();
-                    if (now - each.getValue() < GRACE_NANOS || longest.size() > open / PORTION) {
+                    if (now - each.getValue() < GRACE_NANOS || oldest.size() > open / EVICTION_DIVISOR) {
                         break;
                     }
                     all.remove();
-                    longest.add(each.getKey());
+                    oldest.add(each.getKey());
                 }
             }
-            for (var connection : longest) {
+            for (var connection : oldest) {
                 var _ = connection.close();
             }
-            var _ = listening.eventLoop().schedule(() -> makeRoom(listening), LOOK_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = listening
+                    .eventLoop()
+                    .schedule(() -> evictIdle(listening), EVICTION_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
 
         synchronized void asked(Channel connection) {
-            silent.remove(connection);
+            awaitingRequest.remove(connection);
         }
 
         synchronized void leave(Channel connection) {
             open--;
-            silent.remove(connection);
+            awaitingRequest.remove(connection);
             for (var all = paused.entrySet().iterator(); all.hasNext(); ) {
                 var each = all.next();
                 if (open < each.getValue()) {
@@ -169,7 +171,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Returns the higher limit for peers, which shares this limit's count.
     ConnectionLimit higher() {
-        return new ConnectionLimit(most + FOR_MEMBERS, count);
+        return new ConnectionLimit(most + PEER_RESERVE, count);
     }
 
     /// Returns the limit for a process that opens one outgoing connection for each one that it accepts.
@@ -186,7 +188,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// Counts a connection until it closes. If it reaches the limit, its listening channel stops accepting.
     void enter(Channel connection) {
         connection.attr(COUNTED).set(count);
-        if (!count.enter(connection, most) && said.compareAndSet(false, true)) {
+        if (!count.enter(connection, most) && warned.compareAndSet(false, true)) {
             LOG.warning(most + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
         }
         var _ = connection.closeFuture().addListener(_ -> count.leave(connection));

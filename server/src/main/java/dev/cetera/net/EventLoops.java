@@ -48,7 +48,7 @@ public final class EventLoops implements AutoCloseable {
 
     /// The maximum number of events handled per poll, so that thousands of connections closing at once do not
     /// starve the others.
-    private static final int MOST_EVENTS = 128;
+    private static final int MAX_EVENTS = 128;
 
     private final EventLoopGroup acceptors;
     private final EventLoopGroup workers;
@@ -89,7 +89,7 @@ public final class EventLoops implements AutoCloseable {
 
     private static EventLoopGroup loops(String name, int threads, IoHandlerFactory io) {
         var loops = new MultiThreadIoEventLoopGroup(threads, new Workers(name), io);
-        loops.forEach(loop -> loop.execute(() -> Worker.ofThisThread().drives(loop)));
+        loops.forEach(loop -> loop.execute(() -> Worker.ofThisThread().bindTo(loop)));
         return loops;
     }
 
@@ -123,7 +123,7 @@ public final class EventLoops implements AutoCloseable {
         int threads = Runtime.getRuntime().availableProcessors();
         return Epoll.isAvailable()
                 ? new EventLoops(
-                        EpollIoHandler.newFactory(MOST_EVENTS, DefaultSelectStrategyFactory.INSTANCE),
+                        EpollIoHandler.newFactory(MAX_EVENTS, DefaultSelectStrategyFactory.INSTANCE),
                         EpollServerSocketChannel.class,
                         EpollSocketChannel.class,
                         EpollServerDomainSocketChannel.class,
@@ -263,8 +263,8 @@ public final class EventLoops implements AutoCloseable {
             return (Worker) Thread.currentThread();
         }
 
-        void drives(EventExecutor its) {
-            loop = its;
+        void bindTo(EventExecutor executor) {
+            loop = executor;
         }
 
         @Override

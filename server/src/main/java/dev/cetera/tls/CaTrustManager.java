@@ -90,7 +90,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
                 verifier.verifyServer(List.of(chain), engine.getPeerHost());
                 checkName(chain[0]);
             } catch (CertificateException refused) {
-                throw bad(refused);
+                throw badCertificate(refused);
             }
         }
     }
@@ -98,7 +98,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     /// Wraps a failure so that the JDK sends the `bad certificate` alert, which etcd members send for every
     /// verification failure and which the server logs. The JDK sends it only for an invalid signature. This works
     /// only on the client side.
-    private static CertificateException bad(CertificateException refused) {
+    private static CertificateException badCertificate(CertificateException refused) {
         var cause = new CertPathValidatorException(
                 refused.getMessage(), refused, null, -1, CertPathValidatorException.BasicReason.INVALID_SIGNATURE);
         return new CertificateException(refused.getMessage(), cause);

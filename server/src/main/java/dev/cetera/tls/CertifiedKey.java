@@ -40,18 +40,18 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         if (key == null) {
             throw new TlsException("tls: failed to parse private key (" + keyFile + ")");
         }
-        if (!belong(key, chain.getFirst().getPublicKey())) {
+        if (!isKeyPair(key, chain.getFirst().getPublicKey())) {
             throw new TlsException(
                     "tls: private key does not match public key (" + keyFile + ", " + certificateFile + ")");
         }
         return new CertifiedKey(key, chain);
     }
 
-    private static boolean belong(PrivateKey key, PublicKey to) {
-        var algorithm = switch (to.getAlgorithm()) {
+    private static boolean isKeyPair(PrivateKey key, PublicKey publicKey) {
+        var algorithm = switch (publicKey.getAlgorithm()) {
             case "RSA" -> "SHA256withRSA";
             case "EC" -> "SHA256withECDSA";
-            default -> to.getAlgorithm();
+            default -> publicKey.getAlgorithm();
         };
         try {
             byte[] sample = {1, 2, 3};
@@ -59,10 +59,10 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
             signer.initSign(key);
             signer.update(sample);
             var signed = signer.sign();
-            signer.initVerify(to);
+            signer.initVerify(publicKey);
             signer.update(sample);
             return signer.verify(signed);
-        } catch (GeneralSecurityException another) {
+        } catch (GeneralSecurityException mismatch) {
             return false;
         }
     }

@@ -35,7 +35,7 @@ public final class HandshakeErrors {
             return String.valueOf(own.getMessage());
         }
         for (@Nullable Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            var known = known(cause);
+            var known = goMessage(cause);
             if (known != null) {
                 return known;
             }
@@ -43,7 +43,7 @@ public final class HandshakeErrors {
         return "tls: " + failed.getMessage();
     }
 
-    private static @Nullable String known(Throwable cause) {
+    private static @Nullable String goMessage(Throwable cause) {
         var text = String.valueOf(cause.getMessage());
         var alert = ALERT.matcher(text);
         if (alert.find()) {

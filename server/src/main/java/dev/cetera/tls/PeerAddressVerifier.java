@@ -23,7 +23,7 @@ final class PeerAddressVerifier {
     static void check(X509Certificate certificate, InetAddress remote) throws TlsException {
         check(certificate, remote, address -> {
             var aliases = HostsFile.names(address);
-            return isWithin(hosts(certificate), address, _ -> aliases) || HostsFile.replacesDns()
+            return matchesWildcard(hosts(certificate), address, _ -> aliases) || HostsFile.replacesDns()
                     ? aliases
                     : ReverseDns.of(address);
         });
@@ -47,8 +47,8 @@ final class PeerAddressVerifier {
             }
             return;
         }
-        var reason = whyNot(hosts, remote);
-        if (reason != null && !isWithin(hosts, remote, lookup)) {
+        var reason = mismatchReason(hosts, remote);
+        if (reason != null && !matchesWildcard(hosts, remote, lookup)) {
             throw new TlsException("tls: \"" + shown + "\" does not match any of DNSNames " + quoted(hosts) + reason);
         }
     }
@@ -87,7 +87,7 @@ final class PeerAddressVerifier {
 
     /// Returns null if one of the names matches the address, and otherwise a possibly empty suffix for the error
     /// message.
-    private static @Nullable String whyNot(List<String> hosts, InetAddress remote) {
+    private static @Nullable String mismatchReason(List<String> hosts, InetAddress remote) {
         var own = remote.getCanonicalHostName();
         var reason = "";
         for (var host : hosts) {
@@ -111,14 +111,15 @@ final class PeerAddressVerifier {
     }
 
     /// Returns whether a reverse DNS name of `remote` matches one of the wildcard names.
-    private static boolean isWithin(
+    private static boolean matchesWildcard(
             List<String> hosts, InetAddress remote, Function<InetAddress, List<String>> lookup) {
-        var ends = hosts.stream()
+        var suffixes = hosts.stream()
                 .filter(host -> host.startsWith("*."))
                 .map(host -> host.substring(1))
                 .toList();
-        return !ends.isEmpty()
-                && lookup.apply(remote).stream().anyMatch(name -> ends.stream().anyMatch(name::endsWith));
+        return !suffixes.isEmpty()
+                && lookup.apply(remote).stream()
+                        .anyMatch(name -> suffixes.stream().anyMatch(name::endsWith));
     }
 
     static String quoted(List<String> names) {

@@ -46,47 +46,47 @@ final class ReloadingFiles<T> {
 
     /// The error of the last reload, or null if it succeeded.
     @GuardedBy("this")
-    private @Nullable String complaint;
+    private @Nullable String lastError;
 
     /// The time of the last failed reload.
     @GuardedBy("this")
-    private long triedNanos;
+    private long lastFailureNanos;
 
     ReloadingFiles(List<String> files, Loader<T> loader, LongSupplier nanos) throws TlsException {
         this.files = files.stream().map(Path::of).toList();
         this.loader = loader;
         this.nanos = nanos;
-        seen = stamps();
+        seen = fingerprints();
         current = loader.read();
     }
 
     /// Returns the value from the current files, or the last value that loaded successfully. Each call reads every
     /// file's attributes.
     synchronized T now() {
-        var stamps = stamps();
-        if (!stamps.equals(seen)) {
-            seen = stamps;
-            complaint = null;
-            readAgain();
-        } else if (complaint != null && nanos.getAsLong() - triedNanos >= RETRY_NANOS) {
-            readAgain();
+        var fingerprints = fingerprints();
+        if (!fingerprints.equals(seen)) {
+            seen = fingerprints;
+            lastError = null;
+            reload();
+        } else if (lastError != null && nanos.getAsLong() - lastFailureNanos >= RETRY_NANOS) {
+            reload();
         }
         return current;
     }
 
     @GuardedBy("this")
-    private void readAgain() {
+    private void reload() {
         try {
             current = loader.read();
-            complaint = null;
+            lastError = null;
             LOG.info("reloaded the changed TLS files (" + names() + ")");
         } catch (TlsException unusable) {
             var why = String.valueOf(unusable.getMessage());
-            if (!why.equals(complaint)) {
+            if (!why.equals(lastError)) {
                 LOG.warning("failed to reload the changed TLS files; keeping the previous ones (" + why + ")");
             }
-            complaint = why;
-            triedNanos = nanos.getAsLong();
+            lastError = why;
+            lastFailureNanos = nanos.getAsLong();
         }
     }
 
@@ -94,15 +94,15 @@ final class ReloadingFiles<T> {
         return String.join(", ", files.stream().map(Path::toString).toList());
     }
 
-    private List<@Nullable Fingerprint> stamps() {
-        var stamps = new java.util.ArrayList<@Nullable Fingerprint>();
+    private List<@Nullable Fingerprint> fingerprints() {
+        var fingerprints = new java.util.ArrayList<@Nullable Fingerprint>();
         for (var file : files) {
-            stamps.add(stamp(file));
+            fingerprints.add(fingerprint(file));
         }
-        return stamps;
+        return fingerprints;
     }
 
-    private static @Nullable Fingerprint stamp(Path file) {
+    private static @Nullable Fingerprint fingerprint(Path file) {
         try {
             var attributes = Files.readAttributes(file, BasicFileAttributes.class);
             return new Fingerprint(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());

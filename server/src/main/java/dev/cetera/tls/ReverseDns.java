@@ -16,10 +16,12 @@ final class ReverseDns {
     private ReverseDns() {}
 
     static List<String> of(InetAddress address) {
-        return pointers(address).stream().filter(name -> leadsTo(name, address)).toList();
+        return ptrRecords(address).stream()
+                .filter(name -> resolvesTo(name, address))
+                .toList();
     }
 
-    private static boolean leadsTo(String name, InetAddress address) {
+    private static boolean resolvesTo(String name, InetAddress address) {
         try {
             return Arrays.asList(InetAddress.getAllByName(name)).contains(address);
         } catch (UnknownHostException unknown) {
@@ -29,7 +31,7 @@ final class ReverseDns {
 
     // JNDI is the JDK's only API for PTR records, and its DNS provider does not deserialize objects from responses.
     @SuppressWarnings({"BanJNDI", "JdkObsolete"})
-    private static List<String> pointers(InetAddress address) {
+    private static List<String> ptrRecords(InetAddress address) {
         var settings = new Hashtable<String, String>();
         settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
         settings.put(Context.PROVIDER_URL, "dns:");

@@ -43,8 +43,8 @@ record RevocationList(Set<BigInteger> serials) {
         return new RevocationList(serials);
     }
 
-    void check(List<X509Certificate> shown) throws TlsException {
-        for (var certificate : shown) {
+    void check(List<X509Certificate> chain) throws TlsException {
+        for (var certificate : chain) {
             if (serials.contains(certificate.getSerialNumber())) {
                 throw new TlsException(
                         "transport: certificate serial " + hex(certificate.getSerialNumber()) + " revoked");

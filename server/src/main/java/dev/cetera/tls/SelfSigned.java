@@ -58,12 +58,12 @@ public final class SelfSigned {
         if (years == 0) {
             throw new TlsException("selfSignedCertValidity is invalid,it should be greater than 0");
         }
-        var life = YEAR.multipliedBy(years < 0 ? MAX_YEARS : Math.min(years, MAX_YEARS));
+        var validity = YEAR.multipliedBy(years < 0 ? MAX_YEARS : Math.min(years, MAX_YEARS));
         var certificate = directory.resolve("cert.pem");
         var key = directory.resolve("key.pem");
         if (!Files.exists(certificate) || !Files.exists(key)) {
             try {
-                make(directory, certificate, key, hosts, life);
+                generate(directory, certificate, key, hosts, validity);
             } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
                 throw new TlsException(
                         "failed to generate a certificate in " + directory + " (" + failed + ")", failed);
@@ -72,14 +72,14 @@ public final class SelfSigned {
         return new Config.Tls(certificate.toString(), key.toString(), "", "", "", false, true);
     }
 
-    private static void make(Path directory, Path certificate, Path key, List<String> hosts, Duration life)
+    private static void generate(Path directory, Path certificate, Path key, List<String> hosts, Duration validity)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         directories(directory);
         var generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp521r1"));
         var pair = generator.generateKeyPair();
         write(key, "EC PRIVATE KEY", sec1(pair));
-        write(certificate, "CERTIFICATE", signed(pair, hosts, life));
+        write(certificate, "CERTIFICATE", signed(pair, hosts, validity));
     }
 
     private static void directories(Path directory) throws IOException {
@@ -99,7 +99,7 @@ public final class SelfSigned {
         return path;
     }
 
-    private static byte[] signed(KeyPair pair, List<String> hosts, Duration life)
+    private static byte[] signed(KeyPair pair, List<String> hosts, Duration validity)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         var names = new ArrayList<GeneralName>();
         for (var host : hosts) {
@@ -111,7 +111,7 @@ public final class SelfSigned {
                         subject,
                         new BigInteger(SERIAL_BITS, new SecureRandom()),
                         Date.from(now),
-                        Date.from(now.plus(life)),
+                        Date.from(now.plus(validity)),
                         subject,
                         pair.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))

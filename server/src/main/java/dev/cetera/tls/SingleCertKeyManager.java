@@ -19,7 +19,7 @@ final class SingleCertKeyManager extends X509ExtendedKeyManager {
         this.certifiedKey = certifiedKey;
     }
 
-    private @Nullable String ifOfType(String @Nullable ... types) {
+    private @Nullable String aliasFor(String @Nullable ... types) {
         var own = certifiedKey.key().getAlgorithm();
         for (var type : types == null ? new String[0] : types) {
             if (type != null
@@ -37,13 +37,13 @@ final class SingleCertKeyManager extends X509ExtendedKeyManager {
     @Override
     public @Nullable String chooseEngineClientAlias(
             String[] keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-        return ifOfType(keyType);
+        return aliasFor(keyType);
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(
             String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-        return ifOfType(keyType);
+        return aliasFor(keyType);
     }
 
     @Override
@@ -57,19 +57,19 @@ final class SingleCertKeyManager extends X509ExtendedKeyManager {
     }
 
     private String @Nullable [] aliases(String keyType) {
-        var alias = ifOfType(keyType);
+        var alias = aliasFor(keyType);
         return alias == null ? null : new String[] {alias};
     }
 
     @Override
     public @Nullable String chooseClientAlias(
             String[] keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
-        return ifOfType(keyType);
+        return aliasFor(keyType);
     }
 
     @Override
     public @Nullable String chooseServerAlias(String keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
-        return ifOfType(keyType);
+        return aliasFor(keyType);
     }
 
     @Override

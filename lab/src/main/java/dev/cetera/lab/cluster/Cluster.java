@@ -33,10 +33,10 @@ public final class Cluster implements AutoCloseable {
     /// The name of all non-members in a [Network].
     public static final String CLIENTS = "clients";
 
-    private static final Duration CALL = Duration.ofSeconds(2);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
     /// The deadline for a membership change, which waits for its entry on a member that may have lost its leader.
-    private static final Duration CHANGE = Duration.ofSeconds(10);
+    private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(10);
 
     private final Path root;
     private final List<String> flags;
@@ -61,7 +61,7 @@ public final class Cluster implements AutoCloseable {
         for (int i = 1; i <= size; i++) {
             cluster.members.add(Member.in(root, "m" + i));
         }
-        return cluster.founded();
+        return cluster.withInitialCluster();
     }
 
     /// As [#of], with TLS on all peer and client connections.
@@ -70,7 +70,7 @@ public final class Cluster implements AutoCloseable {
         for (int i = 1; i <= size; i++) {
             cluster.members.add(Member.in(root, "m" + i, clusterTls));
         }
-        return cluster.founded();
+        return cluster.withInitialCluster();
     }
 
     /// As [#of], but peers and clients reach each member only through the proxies of `network`. Call [#introduce]
@@ -82,7 +82,7 @@ public final class Cluster implements AutoCloseable {
             member.behind(network);
             cluster.members.add(member);
         }
-        return cluster.founded();
+        return cluster.withInitialCluster();
     }
 
     /// Registers each member's ID and name with `network`.
@@ -95,15 +95,15 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    private Cluster founded() {
+    private Cluster withInitialCluster() {
         String all = members.stream()
                 .map(member -> member.name() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
-        members.forEach(member -> member.bootstrap(told(all, "new")));
+        members.forEach(member -> member.bootstrap(bootstrapFlags(all, "new")));
         return this;
     }
 
-    private List<String> told(String initial, String state) {
+    private List<String> bootstrapFlags(String initial, String state) {
         return Stream.concat(
                         Stream.of("--initial-cluster=" + initial, "--initial-cluster-state=" + state), flags.stream())
                 .toList();
@@ -152,7 +152,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the member's local status.
     public StatusResponse status(Member member) {
-        return direct(member).maintenance(CALL).status(StatusRequest.getDefaultInstance());
+        return direct(member).maintenance(CALL_TIMEOUT).status(StatusRequest.getDefaultInstance());
     }
 
     /// Waits until all running members report the same running leader, and returns it.
@@ -189,7 +189,7 @@ public final class Cluster implements AutoCloseable {
             Member current = leader();
             if (current != target) {
                 var _ = direct(current)
-                        .maintenance(CHANGE)
+                        .maintenance(MEMBERSHIP_TIMEOUT)
                         .moveLeader(MoveLeaderRequest.newBuilder()
                                 .setTargetID(status(target).getHeader().getMemberId())
                                 .build());
@@ -215,7 +215,7 @@ public final class Cluster implements AutoCloseable {
         eventually(name + " is added", () -> {
             if (idOf(added, through) == 0) {
                 var _ = direct(through)
-                        .cluster(CHANGE)
+                        .cluster(MEMBERSHIP_TIMEOUT)
                         .memberAdd(MemberAddRequest.newBuilder()
                                 .addPeerURLs(added.peerUrl())
                                 .setIsLearner(learner)
@@ -224,11 +224,11 @@ public final class Cluster implements AutoCloseable {
             return idOf(added, through) != 0;
         });
         members.add(added);
-        String all = listed(through).stream()
+        String all = listMembers(through).stream()
                 .map(member ->
                         (member.getName().isEmpty() ? nameOf(member) : member.getName()) + "=" + member.getPeerURLs(0))
                 .collect(Collectors.joining(","));
-        added.bootstrap(told(all, "existing"));
+        added.bootstrap(bootstrapFlags(all, "existing"));
         return added;
     }
 
@@ -246,7 +246,7 @@ public final class Cluster implements AutoCloseable {
         eventually(learner.name() + " is promoted", () -> {
             if (status(learner).getIsLearner()) {
                 var _ = direct(through)
-                        .cluster(CHANGE)
+                        .cluster(MEMBERSHIP_TIMEOUT)
                         .memberPromote(MemberPromoteRequest.newBuilder()
                                 .setID(idOf(learner, through))
                                 .build());
@@ -261,7 +261,7 @@ public final class Cluster implements AutoCloseable {
             long id = idOf(member, through);
             if (id != 0) {
                 var _ = direct(through)
-                        .cluster(CHANGE)
+                        .cluster(MEMBERSHIP_TIMEOUT)
                         .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
             }
             return idOf(member, through) == 0;
@@ -272,16 +272,16 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the ID of `member` in the member list of `through`, or 0 if it is not listed.
     public long idOf(Member member, Member through) {
-        return listed(through).stream()
+        return listMembers(through).stream()
                 .filter(listed -> listed.getPeerURLsList().contains(member.peerUrl()))
                 .mapToLong(dev.cetera.api.etcdserverpb.Member::getID)
                 .findFirst()
                 .orElse(0);
     }
 
-    private List<dev.cetera.api.etcdserverpb.Member> listed(Member through) {
+    private List<dev.cetera.api.etcdserverpb.Member> listMembers(Member through) {
         return direct(through)
-                .cluster(CALL)
+                .cluster(CALL_TIMEOUT)
                 .memberList(MemberListRequest.getDefaultInstance())
                 .getMembersList();
     }
@@ -328,7 +328,7 @@ public final class Cluster implements AutoCloseable {
         }
         for (Member member : members) {
             text.append("\n--- ").append(member.name()).append(member.alive() ? ", running" : ", ended");
-            text.append(", its log ends:\n").append(member.accuse());
+            text.append(", its log ends:\n").append(member.logTailWithThreadDump());
         }
         return text.toString();
     }

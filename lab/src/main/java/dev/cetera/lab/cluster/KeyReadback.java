@@ -13,25 +13,25 @@ import org.jspecify.annotations.Nullable;
 /// Reads back the keys of the [Writers] with linearizable reads through one member, and records which keys were
 /// requested.
 final class KeyReadback {
-    private static final Duration CALL = Duration.ofSeconds(15);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
 
     private final Map<ByteString, KeyValue> found = new HashMap<>();
-    private final Set<ByteString> asked = new HashSet<>();
+    private final Set<ByteString> requested = new HashSet<>();
 
     static KeyReadback of(RawConnection member) {
         var keyReadback = new KeyReadback();
-        for (String folder : Writer.FOLDERS) {
+        for (String prefix : Writer.PREFIXES) {
             var all = RangeRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(folder + "/"))
-                    .setRangeEnd(ByteString.copyFromUtf8(folder + "0"))
+                    .setKey(ByteString.copyFromUtf8(prefix + "/"))
+                    .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
                     .build();
-            member.scan(all, CALL, kv -> keyReadback.found.put(kv.getKey(), kv));
+            member.scan(all, CALL_TIMEOUT, kv -> keyReadback.found.put(kv.getKey(), kv));
         }
         return keyReadback;
     }
 
     private @Nullable KeyValue find(ByteString key) {
-        asked.add(key);
+        requested.add(key);
         return found.get(key);
     }
 
@@ -54,8 +54,8 @@ final class KeyReadback {
     }
 
     /// Returns the number of stored keys that were never looked up.
-    long strangers() {
-        return found.keySet().stream().filter(key -> !asked.contains(key)).count();
+    long unexpectedKeyCount() {
+        return found.keySet().stream().filter(key -> !requested.contains(key)).count();
     }
 
     Map<ByteString, KeyValue> all() {

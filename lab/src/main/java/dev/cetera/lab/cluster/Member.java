@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the thread that created it, except for [#close]. A shutdown hook kills the process when this JVM exits.
 public final class Member implements AutoCloseable {
     /// The startup timeout. A JVM takes a few seconds on a busy two-core machine; ten times that is a hang.
-    private static final Duration START = Duration.ofSeconds(60);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final Duration STOP = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final HttpClient PLAIN =
+    private static final HttpClient PLAINTEXT_CLIENT =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
 
     private final String name;
@@ -40,10 +40,10 @@ public final class Member implements AutoCloseable {
     private final int clientPort;
     private final int peerPort;
     /// Sockets that reserve the ports until the first start.
-    private final List<ServerSocket> held;
+    private final List<ServerSocket> reservedPorts;
 
     /// The advertised ports: either the listening ports or those of proxies in front of them.
-    private int peerEntrance;
+    private int advertisedPeerPort;
 
     private int clientEntrance;
 
@@ -58,7 +58,7 @@ public final class Member implements AutoCloseable {
     private boolean closed;
 
     private @Nullable Program program;
-    private boolean hooked;
+    private boolean shutdownHookAdded;
 
     private Member(String name, Path dataDir, Path log, @Nullable ClusterTls clusterTls) throws IOException {
         this.name = name;
@@ -66,16 +66,16 @@ public final class Member implements AutoCloseable {
         this.log = log;
         this.clusterTls = clusterTls;
         this.http = clusterTls == null
-                ? PLAIN
+                ? PLAINTEXT_CLIENT
                 : HttpClient.newBuilder()
                         .connectTimeout(Duration.ofSeconds(2))
                         .sslContext(clusterTls.forHttp())
                         .build();
-        this.held = List.of(Ports.hold(), Ports.hold());
-        this.clientPort = held.getFirst().getLocalPort();
-        this.peerPort = held.getLast().getLocalPort();
+        this.reservedPorts = List.of(Ports.hold(), Ports.hold());
+        this.clientPort = reservedPorts.getFirst().getLocalPort();
+        this.peerPort = reservedPorts.getLast().getLocalPort();
         this.clientEntrance = clientPort;
-        this.peerEntrance = peerPort;
+        this.advertisedPeerPort = peerPort;
         this.bootstrap = List.of("--initial-cluster=" + name + "=" + peerUrl());
     }
 
@@ -97,7 +97,7 @@ public final class Member implements AutoCloseable {
     /// Routes peer and client traffic through proxies. Must be called before the first start. This class and
     /// [RawConnection] still connect directly.
     void behind(Network network) throws IOException {
-        peerEntrance = network.peers(name, Ports.hold(), peerPort).entrance();
+        advertisedPeerPort = network.peers(name, Ports.hold(), peerPort).entrance();
         clientEntrance =
                 network.clients(Cluster.CLIENTS, name, Ports.hold(), clientPort).entrance();
         bootstrap = List.of("--initial-cluster=" + name + "=" + peerUrl());
@@ -141,7 +141,7 @@ public final class Member implements AutoCloseable {
 
     /// Returns the advertised peer URL.
     public String peerUrl() {
-        return scheme() + peerEntrance;
+        return scheme() + advertisedPeerPort;
     }
 
     private String scheme() {
@@ -177,7 +177,7 @@ public final class Member implements AutoCloseable {
     /// Releases the reserved ports before the first start, so that connections are refused as they are for a member
     /// that is down.
     public void releasePorts() throws IOException {
-        for (ServerSocket port : held) {
+        for (ServerSocket port : reservedPorts) {
             port.close();
         }
     }
@@ -185,7 +185,7 @@ public final class Member implements AutoCloseable {
     /// Starts `program` and waits until the member reports that it is healthy.
     public Member start(Program program, String... moreFlags) throws IOException, InterruptedException {
         launch(program, moreFlags);
-        awaitHealthy(START);
+        awaitHealthy(START_TIMEOUT);
         return this;
     }
 
@@ -212,8 +212,8 @@ public final class Member implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.environment().putAll(next.environment());
-        if (!hooked) {
-            hooked = true;
+        if (!shutdownHookAdded) {
+            shutdownHookAdded = true;
             Runtime.getRuntime().addShutdownHook(new Thread(this::close, "end " + name));
         }
         releasePorts();
@@ -235,7 +235,7 @@ public final class Member implements AutoCloseable {
         try {
             Await.await(name + " is healthy", deadline, () -> !started.isAlive() || healthy());
         } catch (AssertionError e) {
-            throw new AssertionError(e.getMessage() + "; its log ends:\n" + accuse(), e);
+            throw new AssertionError(e.getMessage() + "; its log ends:\n" + logTailWithThreadDump(), e);
         }
         if (!started.isAlive()) {
             throw new AssertionError(name + " ended with " + started.exitValue() + "; its log ends:\n" + logTail());
@@ -291,8 +291,8 @@ public final class Member implements AutoCloseable {
     /// Waits for the process to exit and returns its exit code.
     public int awaitExit() throws InterruptedException {
         Process ending = running();
-        if (!ending.waitFor(STOP.toSeconds(), TimeUnit.SECONDS)) {
-            throw new AssertionError(name + " did not end within " + STOP + "; its log ends:\n" + logTail());
+        if (!ending.waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+            throw new AssertionError(name + " did not end within " + STOP_TIMEOUT + "; its log ends:\n" + logTail());
         }
         return ending.exitValue();
     }
@@ -310,7 +310,7 @@ public final class Member implements AutoCloseable {
 
     /// Returns the tail of a misbehaving server's log, then sends SIGQUIT so that a thread dump is appended to the
     /// log. Go etcd exits on that signal.
-    String accuse() {
+    String logTailWithThreadDump() {
         String tail = logTail();
         if (alive()) {
             try {
@@ -351,7 +351,7 @@ public final class Member implements AutoCloseable {
         if (last != null && last.isAlive()) {
             last.destroyForcibly().onExit().join();
         }
-        for (ServerSocket port : held) {
+        for (ServerSocket port : reservedPorts) {
             try {
                 port.close();
             } catch (IOException e) {

@@ -22,7 +22,7 @@ public record Program(String name, List<String> command, Map<String, String> env
     private static final Pattern RELEASE = Pattern.compile("etcd-(\\d+\\.\\d+)");
 
     /// Whether the AOT training runs have been done. Guarded by the class monitor.
-    private static boolean rehearsed;
+    private static boolean aotTrained;
 
     public Program {
         command = List.copyOf(command);
@@ -60,9 +60,9 @@ public record Program(String name, List<String> command, Map<String, String> env
     /// As [#underLoad], for a member that serves few requests and lives for seconds. It starts with less CPU time:
     /// without C2, without compiling by the cached profiles, and without verifying the cache.
     public static Program underTest() {
-        String users = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
+        String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
         String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining";
-        return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + users));
+        return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
     /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
@@ -70,24 +70,24 @@ public record Program(String name, List<String> command, Map<String, String> env
     /// which takes a few seconds.
     public static Program underLoad() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
-        rehearseOnce();
+        trainAotOnce();
         // A nested build would overwrite the jars that this process is running from.
         return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never"));
     }
 
-    private static synchronized void rehearseOnce() {
-        if (rehearsed) {
+    private static synchronized void trainAotOnce() {
+        if (aotTrained) {
             return;
         }
         var builder = new ProcessBuilder("bash", "-c", ". bin/lib.sh && find_jdk && rehearse_all")
                 .directory(repository().toFile());
         builder.environment().remove("CETERA_BUILD");
-        said(builder);
-        rehearsed = true;
+        runForOutput(builder);
+        aotTrained = true;
     }
 
     /// Runs a process to completion and returns its output.
-    private static String said(ProcessBuilder builder) {
+    private static String runForOutput(ProcessBuilder builder) {
         try (var out = builder.redirectErrorStream(true).start().getInputStream()) {
             return new String(out.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
@@ -119,14 +119,14 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// Returns the x.y.z version that `--version` prints.
     public String version() {
-        var asked = new ArrayList<>(command);
-        asked.add("--version");
-        var builder = new ProcessBuilder(asked);
+        var versionCommand = new ArrayList<>(command);
+        versionCommand.add("--version");
+        var builder = new ProcessBuilder(versionCommand);
         builder.environment().putAll(environment);
-        String said = said(builder);
-        var version = VERSION.matcher(said);
+        String output = runForOutput(builder);
+        var version = VERSION.matcher(output);
         if (!version.find()) {
-            throw new IllegalStateException(name + " --version says: " + said);
+            throw new IllegalStateException(name + " --version says: " + output);
         }
         return version.group(1);
     }

@@ -34,7 +34,7 @@ public final class RawConnection implements AutoCloseable {
 
     private static final ByteString SUCCESSOR = FIRST_KEY;
     private static final int IN_FLIGHT = 512;
-    private static final int PAGE = 5000;
+    private static final int PAGE_SIZE = 5000;
 
     private final ManagedChannel channel;
 
@@ -53,26 +53,26 @@ public final class RawConnection implements AutoCloseable {
     /// Returns a stub whose calls must complete within `deadline` from now. A failed connection is retried
     /// immediately, without backoff.
     public KVGrpc.KVBlockingStub kv(Duration deadline) {
-        return KVGrpc.newBlockingStub(awake()).withDeadlineAfter(deadline);
+        return KVGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
     }
 
     public MaintenanceGrpc.MaintenanceBlockingStub maintenance(Duration deadline) {
-        return MaintenanceGrpc.newBlockingStub(awake()).withDeadlineAfter(deadline);
+        return MaintenanceGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
     }
 
     public ClusterGrpc.ClusterBlockingStub cluster(Duration deadline) {
-        return ClusterGrpc.newBlockingStub(awake()).withDeadlineAfter(deadline);
+        return ClusterGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
     }
 
     public LeaseGrpc.LeaseBlockingStub lease(Duration deadline) {
-        return LeaseGrpc.newBlockingStub(awake()).withDeadlineAfter(deadline);
+        return LeaseGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
     }
 
     public WatchGrpc.WatchStub watch() {
-        return WatchGrpc.newStub(awake());
+        return WatchGrpc.newStub(channelWithoutBackoff());
     }
 
-    private ManagedChannel awake() {
+    private ManagedChannel channelWithoutBackoff() {
         channel.resetConnectBackoff();
         return channel;
     }
@@ -84,7 +84,7 @@ public final class RawConnection implements AutoCloseable {
         RangeResponse page;
         do {
             page = kv(deadline)
-                    .range(whole.toBuilder().setKey(from).setLimit(PAGE).build());
+                    .range(whole.toBuilder().setKey(from).setLimit(PAGE_SIZE).build());
             for (KeyValue found : page.getKvsList()) {
                 each.accept(found);
                 from = found.getKey().concat(SUCCESSOR);

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// @param history etcd's hash of the history since the last compaction; absent if the member is too old to provide it
 ///     (3.2)
 public record StateDigest(long revision, String visible, long count, OptionalInt history) {
-    private static final Duration CALL = Duration.ofSeconds(10);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     static StateDigest of(RawConnection member, long revision) {
         MessageDigest digest = sha256();
@@ -30,7 +30,7 @@ public record StateDigest(long revision, String visible, long count, OptionalInt
                 .setRevision(revision)
                 .setSerializable(true)
                 .build();
-        member.scan(everything, CALL, kv -> {
+        member.scan(everything, CALL_TIMEOUT, kv -> {
             digest.update(kv.toByteArray());
             count.incrementAndGet();
         });
@@ -48,7 +48,7 @@ public record StateDigest(long revision, String visible, long count, OptionalInt
 
     private static OptionalInt history(RawConnection member, long revision) {
         try {
-            return OptionalInt.of(member.maintenance(CALL)
+            return OptionalInt.of(member.maintenance(CALL_TIMEOUT)
                     .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
                     .getHash());
         } catch (StatusRuntimeException e) {

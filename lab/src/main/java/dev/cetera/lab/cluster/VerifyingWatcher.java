@@ -56,7 +56,7 @@ public final class VerifyingWatcher implements AutoCloseable {
         StreamObserver<WatchRequest> requests = member.watch().watch(new StreamObserver<>() {
             @Override
             public void onNext(WatchResponse response) {
-                take(response);
+                handleResponse(response);
             }
 
             @Override
@@ -82,7 +82,7 @@ public final class VerifyingWatcher implements AutoCloseable {
         }
     }
 
-    private synchronized void take(WatchResponse response) {
+    private synchronized void handleResponse(WatchResponse response) {
         if (response.getCreated()) {
             streams++;
         }
@@ -121,12 +121,12 @@ public final class VerifyingWatcher implements AutoCloseable {
     /// Waits for the events up to `revision`, and fails unless they match the keys that `member` stores.
     public void verify(Member member, long revision) {
         Await.await("the watch has come to revision " + revision, Cluster.PATIENCE, () -> seen() >= revision);
-        Map<ByteString, KeyValue> held;
+        Map<ByteString, KeyValue> stored;
         try (var rawConnection = new RawConnection(member)) {
-            held = KeyReadback.of(rawConnection).all();
+            stored = KeyReadback.of(rawConnection).all();
         }
         synchronized (this) {
-            held.forEach((key, kv) -> {
+            stored.forEach((key, kv) -> {
                 KeyValue event = newest.get(key);
                 if (event == null || event.getModRevision() != kv.getModRevision() || !event.equals(kv)) {
                     problems.append("not seen: ")

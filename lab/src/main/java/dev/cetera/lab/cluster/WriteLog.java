@@ -8,7 +8,7 @@ import java.util.Map;
 ///
 /// Guarded by its own monitor, because writers report from their own threads.
 public final class WriteLog {
-    private static final int MAX_BROKEN = 20;
+    private static final int MAX_VIOLATIONS = 20;
 
     /// Pairs of send time and acknowledgment time, from [System#nanoTime], in acknowledgment order.
     private long[] writes = new long[1 << 12];
@@ -16,8 +16,8 @@ public final class WriteLog {
     private int used;
     private long newestRevision;
     private final Map<String, Integer> failures = new HashMap<>();
-    private final StringBuilder broken = new StringBuilder();
-    private int brokenCount;
+    private final StringBuilder violations = new StringBuilder();
+    private int violationCount;
 
     synchronized void acknowledged(long sentNanos, long nowNanos, long revision) {
         if (used == writes.length) {
@@ -32,9 +32,9 @@ public final class WriteLog {
         failures.merge(how, 1, Integer::sum);
     }
 
-    synchronized void broken(String promise) {
-        if (++brokenCount <= MAX_BROKEN) {
-            broken.append(promise).append('\n');
+    synchronized void broken(String violation) {
+        if (++violationCount <= MAX_VIOLATIONS) {
+            violations.append(violation).append('\n');
         }
     }
 
@@ -61,8 +61,8 @@ public final class WriteLog {
 
     /// Fails if any guarantee was violated.
     public synchronized void check() {
-        if (brokenCount > 0) {
-            throw new AssertionError(brokenCount + " promises broken:\n" + broken);
+        if (violationCount > 0) {
+            throw new AssertionError(violationCount + " promises broken:\n" + violations);
         }
     }
 

@@ -21,7 +21,7 @@ final class Writer {
     static final int COUNTERS = 3;
 
     /// The prefixes of all written keys, up to the first slash.
-    static final List<String> FOLDERS = List.of("put", "counter", "done");
+    static final List<String> PREFIXES = List.of("put", "counter", "done");
 
     private static final long UNKNOWN = 0;
 
@@ -82,10 +82,10 @@ final class Writer {
             }
         } catch (StatusRuntimeException e) {
             Status status = e.getStatus();
-            if (Writers.excusable(e)) {
+            if (Writers.isTransient(e)) {
                 // The description of an exceeded deadline differs on every call.
-                boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
-                writeLog.failed(status.getCode() + (late ? "" : " " + status.getDescription()));
+                boolean deadlineExceeded = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+                writeLog.failed(status.getCode() + (deadlineExceeded ? "" : " " + status.getDescription()));
             } else {
                 writeLog.broken("writer " + number + " was refused: " + status);
             }
@@ -174,8 +174,8 @@ final class Writer {
     }
 
     /// Returns the value read by the range at the given index, or 0 if the key does not exist.
-    private static long value(TxnResponse response, int place) {
-        var range = response.getResponses(place).getResponseRange();
+    private static long value(TxnResponse response, int index) {
+        var range = response.getResponses(index).getResponseRange();
         return range.getKvsCount() == 0
                 ? 0
                 : Long.parseLong(range.getKvs(0).getValue().toStringUtf8());

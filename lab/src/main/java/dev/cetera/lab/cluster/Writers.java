@@ -96,8 +96,9 @@ public final class Writers implements AutoCloseable {
             for (int counter = 0; counter < Writer.COUNTERS; counter++) {
                 verifyCounter(member, keyReadback, counter);
             }
-            if (keyReadback.strangers() > 0) {
-                writeLog.broken(member.name() + " holds " + keyReadback.strangers() + " keys that nobody wrote");
+            if (keyReadback.unexpectedKeyCount() > 0) {
+                writeLog.broken(
+                        member.name() + " holds " + keyReadback.unexpectedKeyCount() + " keys that nobody wrote");
             }
         }
         writeLog.check();
@@ -143,7 +144,7 @@ public final class Writers implements AutoCloseable {
 
     /// Returns whether a client must expect this error while members stop and start. etcd 3.2 to 3.4 return UNKNOWN
     /// for a dropped proposal or a server-side deadline, and gRPC clients report it for a broken connection.
-    static boolean excusable(StatusRuntimeException e) {
+    static boolean isTransient(StatusRuntimeException e) {
         return switch (e.getStatus().getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, CANCELLED, UNKNOWN -> true;
             // Users or roles changed while the request was in flight.

@@ -36,7 +36,7 @@ final class Deployment implements AutoCloseable {
     private final OfflineTools tools;
 
     /// The `--initial-cluster` value of the initial members.
-    private final String founders;
+    private final String initialClusterFlag;
 
     private boolean downgradeEnabled;
 
@@ -49,7 +49,7 @@ final class Deployment implements AutoCloseable {
         this.client = new Client(processes, topology, facts);
         this.workloads = new Workloads(processes, client, facts);
         this.tools = new OfflineTools(processes, client);
-        this.founders = initialCluster(topology.members());
+        this.initialClusterFlag = initialCluster(topology.members());
         for (int member : topology.members()) {
             processes.member(member).releasePorts();
         }
@@ -166,7 +166,7 @@ final class Deployment implements AutoCloseable {
                     "--initial-cluster-state=existing", "--initial-cluster=" + initialCluster(topology.members()));
         }
         var flags = new ArrayList<>(releaseFlag(member));
-        flags.add("--initial-cluster=" + founders);
+        flags.add("--initial-cluster=" + initialClusterFlag);
         return flags;
     }
 

@@ -48,7 +48,7 @@ final class Normalizer {
                 snapshot.toBuilder().clearBlob().clearRemainingBytes().build();
             case StatusResponse status -> normalize(status);
             case LeaseGrantResponse grant
-            when request instanceof LeaseGrantRequest asked && asked.getID() == 0 ->
+            when request instanceof LeaseGrantRequest grantRequest && grantRequest.getID() == 0 ->
                 grant.toBuilder().setID(presence(grant.getID())).build();
             case LeaseTimeToLiveResponse lease ->
                 lease.toBuilder()

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// Starts and stops the processes of one cluster, and detects their crashes. Confined to its [Deployment].
 final class Processes implements AutoCloseable {
     /// The timeout for every wait. Anything longer is a hang, even on a busy machine.
-    private static final Duration PATIENCE = Duration.ofSeconds(45);
+    private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     /// The initial polling interval. It grows because polling takes CPU time from the members.
     private static final Duration FIRST_POLL = Duration.ofMillis(10);
@@ -104,7 +104,7 @@ final class Processes implements AutoCloseable {
                 new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
         builder.environment().put("ETCDCTL_API", "3");
         Process tool = builder.start();
-        if (!tool.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+        if (!tool.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
             tool.destroyForcibly().waitFor();
             throw failure(Kind.TIMEOUT, "tool", command + " did not end");
         }
@@ -120,7 +120,7 @@ final class Processes implements AutoCloseable {
         long pause = FIRST_POLL.toNanos();
         for (String reason = obstacle.get(); reason != null; reason = obstacle.get()) {
             checkForExit();
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
                 throw failure(Kind.TIMEOUT, subject, reason);
             }
             LockSupport.parkNanos(pause);

@@ -55,7 +55,7 @@ final class Runner {
             report = replay(script, files);
             confirmed = failAtSameStep(previous, report);
         }
-        Verdict verdict = report.timedOut() && !confirmed ? Verdict.INCONCLUSIVE : judge(report);
+        Verdict verdict = report.timedOut() && !confirmed ? Verdict.INCONCLUSIVE : verdictOf(report);
         count(verdict, report);
         out.printf(
                 "%s: %s; %d calls, %d life-cycle steps, %d s%n",
@@ -88,7 +88,7 @@ final class Runner {
         return verdicts.getOrDefault(verdict, 0);
     }
 
-    private static Verdict judge(Report report) {
+    private static Verdict verdictOf(Report report) {
         if (!report.findings().isEmpty()) {
             return Verdict.FAILED;
         }

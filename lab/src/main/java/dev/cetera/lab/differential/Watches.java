@@ -15,7 +15,7 @@ final class Watches {
     /// are trivially equal.
     private static final Duration MINIMUM_AGE = Duration.ofMillis(150);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration POLL = Duration.ofMillis(20);
 
     private record Pair(Call call, WatchStream mixed, WatchStream reference) {}
@@ -37,7 +37,7 @@ final class Watches {
         for (Pair pair : open) {
             try (WatchStream mixed = pair.mixed();
                     WatchStream reference = pair.reference()) {
-                if (!becomeEqual(mixed::received, reference::received, 0) || !cancelAlike(mixed, reference)) {
+                if (!becomeEqual(mixed::received, reference::received, 0) || !cancellationsMatch(mixed, reference)) {
                     findings.add(new Finding(
                             Finding.Kind.RESPONSE,
                             "watch events",
@@ -52,7 +52,7 @@ final class Watches {
 
     /// Returns whether both streams respond identically to a cancel request. Watches from a past revision are
     /// skipped, because the server cancels them if the revision is compacted, which races with the request.
-    private static boolean cancelAlike(WatchStream mixed, WatchStream reference) {
+    private static boolean cancellationsMatch(WatchStream mixed, WatchStream reference) {
         if (mixed.startsInThePast()) {
             return true;
         }
@@ -72,7 +72,7 @@ final class Watches {
                 return true;
             }
             if (!one.subList(0, common).equals(other.subList(0, common))
-                    || System.nanoTime() - start > PATIENCE.toNanos()) {
+                    || System.nanoTime() - start > TIMEOUT.toNanos()) {
                 return false;
             }
             LockSupport.parkNanos(POLL.toNanos());

@@ -31,21 +31,21 @@ import org.jspecify.annotations.Nullable;
 /// The product and the simulator, reloaded with some classes modified. The loaded classes are released with this
 /// object.
 final class Mutant {
-    private static final String OURS = "dev.cetera.";
+    private static final String PRODUCT_PREFIX = "dev.cetera.";
 
     /// The package of the generated code, which is most of the bytecode and is shared by all mutants.
-    private static final String SHARED = "dev.cetera.api.";
+    private static final String SHARED_PREFIX = "dev.cetera.api.";
 
     /// Disables the shrinking of failing histories. They are never read here, and shrinking would dominate the run
     /// time.
-    private static final Mutation.Edit HISTORIES_STAY_LARGE = new Mutation.Edit(
+    private static final Mutation.Edit DISABLE_SHRINKING = new Mutation.Edit(
             "lab/src/main/java/dev/cetera/lab/check/HistoryShrinker.java",
             "    private int tries = MAX_TRIES;\n",
             "    private int tries = 0;\n");
 
     /// For a single member, every nth seed also runs the cluster simulation with clients. The disk-only simulation
     /// is fast but performs no reads.
-    private static final int WITH_CLIENTS = 5;
+    private static final int CLUSTER_SEED_INTERVAL = 5;
 
     /// Reused, because indexing the class path takes longer than compiling a mutation. One thread uses each at a time.
     private static final Queue<StandardJavaFileManager> IDLE_FILE_MANAGERS = new ConcurrentLinkedQueue<>();
@@ -61,7 +61,7 @@ final class Mutant {
     /// @throws MutationException if the edits do not apply or do not compile
     static Mutant of(List<Mutation.Edit> edits) {
         var all = new ArrayList<>(edits);
-        all.add(HISTORIES_STAY_LARGE);
+        all.add(DISABLE_SHRINKING);
         return new Mutant(compile(edited(all)));
     }
 
@@ -115,7 +115,7 @@ final class Mutant {
                 var _ = entry("dev.cetera.lab.sim.Simulation", long.class).invoke(seed);
                 var _ = entry("dev.cetera.lab.sim.FileSimulation", long.class).invoke(seed);
             }
-            if (members > 1 || seed % WITH_CLIENTS == 0) {
+            if (members > 1 || seed % CLUSTER_SEED_INTERVAL == 0) {
                 var _ = entry("dev.cetera.lab.sim.ClusterSimulation", long.class, int.class)
                         .invoke(seed, members);
             }
@@ -150,7 +150,7 @@ final class Mutant {
 
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (!name.startsWith(OURS) || (name.startsWith(SHARED) && !changed.containsKey(name))) {
+            if (!name.startsWith(PRODUCT_PREFIX) || (name.startsWith(SHARED_PREFIX) && !changed.containsKey(name))) {
                 return super.loadClass(name, resolve);
             }
             synchronized (getClassLoadingLock(name)) {

@@ -82,27 +82,27 @@ public final class Mutations {
             for (var each : text.lines().toList()) {
                 line++;
                 if (!each.isEmpty()) {
-                    take(each);
+                    parseLine(each);
                 }
             }
             endMutation();
             return mutations;
         }
 
-        private void take(String each) {
+        private void parseLine(String each) {
             var trial = TRIAL.matcher(each);
             if (each.startsWith("# ")) {
                 endMutation();
                 name = each.substring(2);
             } else if (name == null) {
-                throw wrong("a mutation begins with '# ' and its name");
+                throw syntaxError("a mutation begins with '# ' and its name");
             } else if (each.startsWith("--- ")) {
                 endEdit();
                 source = each.substring(4);
             } else if (each.equals("@@")) {
                 endEdit();
             } else if (source != null) {
-                change(each);
+                parseDiffLine(each);
             } else if (trial.matches()) {
                 members = Integer.parseInt(trial.group(1));
                 seeds = Integer.parseInt(trial.group(2));
@@ -112,7 +112,7 @@ public final class Mutations {
             }
         }
 
-        private void change(String each) {
+        private void parseDiffLine(String each) {
             var content = each.substring(1) + "\n";
             switch (each.charAt(0)) {
                 case '-' -> before.append(content);
@@ -121,7 +121,7 @@ public final class Mutations {
                     before.append(content);
                     after.append(content);
                 }
-                default -> throw wrong("a line of a diff begins with '-', '+' or ' '");
+                default -> throw syntaxError("a line of a diff begins with '-', '+' or ' '");
             }
         }
 
@@ -130,7 +130,7 @@ public final class Mutations {
                 return;
             }
             if (source == null || before.isEmpty()) {
-                throw wrong("a diff needs lines that stand in the source");
+                throw syntaxError("a diff needs lines that stand in the source");
             }
             edits.add(new Mutation.Edit(source, before.toString(), after.toString()));
             before.setLength(0);
@@ -143,7 +143,7 @@ public final class Mutations {
             }
             endEdit();
             if (noticedBy == null || edits.isEmpty()) {
-                throw wrong(name + " needs a line 'members M, seeds N, noticed by: X' and a diff");
+                throw syntaxError(name + " needs a line 'members M, seeds N, noticed by: X' and a diff");
             }
             mutations.add(new Mutation(name, area, String.join(" ", story), members, seeds, noticedBy, edits));
             name = null;
@@ -153,7 +153,7 @@ public final class Mutations {
             source = null;
         }
 
-        private MutationException wrong(String what) {
+        private MutationException syntaxError(String what) {
             return new MutationException(area + SUFFIX + ", line " + line + ": " + what);
         }
     }

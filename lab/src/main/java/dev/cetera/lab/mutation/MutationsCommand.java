@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
                 + " detects each.",
         mixinStandardHelpOptions = true)
 public final class MutationsCommand implements Callable<Integer> {
-    private static final int SEEDS_OF_THE_SOUND_ONE = 20;
-    private static final int LONGEST_COMPLAINT = 200;
+    private static final int BASELINE_SEEDS = 20;
+    private static final int MAX_MESSAGE_LENGTH = 200;
     private static final String NAME = "%-62s";
     private static final String REST = " %5s %6s  %s%n";
     private static final String ROW = NAME + REST;
@@ -53,32 +53,32 @@ public final class MutationsCommand implements Callable<Integer> {
             return CommandLine.ExitCode.OK;
         }
         Logger.getLogger("").setLevel(Level.OFF);
-        return tryAll(chosen);
+        return runAll(chosen);
     }
 
     private boolean isChosen(Mutation mutation) {
         return only == null || mutation.area().equals(only) || mutation.name().contains(only);
     }
 
-    private int tryAll(List<Mutation> chosen) throws InterruptedException {
+    private int runAll(List<Mutation> chosen) throws InterruptedException {
         System.out.printf(ROW, "mutation", "seeds", "time", "noticed by");
-        var wrong = new ArrayList<String>();
+        var failed = new ArrayList<String>();
         // The unmutated baseline runs only with the full list, because it is slow and irrelevant to a single mutation.
         for (int members : only == null ? new int[] {1, 3} : new int[0]) {
             var name = "none, with " + members + (members == 1 ? " member" : " members");
-            if (show(name, () -> Trial.unchanged(members, SEEDS_OF_THE_SOUND_ONE))) {
-                wrong.add(name);
+            if (runAndPrint(name, () -> Trial.unchanged(members, BASELINE_SEEDS))) {
+                failed.add(name);
             }
         }
         for (var mutation : chosen) {
-            int most = seeds != null ? seeds : mutation.seeds();
-            if (!show(mutation.name(), () -> Trial.of(mutation, most))) {
-                wrong.add(mutation.name());
+            int maxSeeds = seeds != null ? seeds : mutation.seeds();
+            if (!runAndPrint(mutation.name(), () -> Trial.of(mutation, maxSeeds))) {
+                failed.add(mutation.name());
             }
         }
         System.out.println(chosen.size() + " mutations"
-                + (wrong.isEmpty() ? ", all noticed" : "; not as it should be: " + String.join(", ", wrong)));
-        return wrong.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+                + (failed.isEmpty() ? ", all noticed" : "; not as it should be: " + String.join(", ", failed)));
+        return failed.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
     private interface Work {
@@ -88,7 +88,7 @@ public final class MutationsCommand implements Callable<Integer> {
     /// Prints one row: the name before the trial runs, and the result afterward.
     ///
     /// @return whether the trial detected the expected failure
-    private static boolean show(String name, Work work) throws InterruptedException {
+    private static boolean runAndPrint(String name, Work work) throws InterruptedException {
         System.out.printf(NAME, name);
         System.out.flush();
         try {
@@ -100,8 +100,8 @@ public final class MutationsCommand implements Callable<Integer> {
                     result.nanos() / 1_000_000_000 + " s",
                     complaint(result) + others);
             return result.isNoticed();
-        } catch (MutationException unfit) {
-            System.out.printf(REST, "-", "-", unfit.getMessage());
+        } catch (MutationException invalid) {
+            System.out.printf(REST, "-", "-", invalid.getMessage());
             return false;
         }
     }
@@ -112,6 +112,6 @@ public final class MutationsCommand implements Callable<Integer> {
             return "nobody";
         }
         var line = complaint.lines().findFirst().orElse("").replaceFirst("^(\\w+\\.)*(AssertionError|Violation): ", "");
-        return line.length() > LONGEST_COMPLAINT ? line.substring(0, LONGEST_COMPLAINT) + "..." : line;
+        return line.length() > MAX_MESSAGE_LENGTH ? line.substring(0, MAX_MESSAGE_LENGTH) + "..." : line;
     }
 }

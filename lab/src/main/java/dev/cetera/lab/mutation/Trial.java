@@ -44,13 +44,13 @@ public final class Trial {
         }
     }
 
-    private final Mutant product;
+    private final Mutant mutant;
     private final int members;
     private final int seeds;
     private final Pattern noticedBy;
 
     @GuardedBy("this")
-    private final TreeMap<Integer, String> complaints = new TreeMap<>();
+    private final TreeMap<Integer, String> failures = new TreeMap<>();
 
     @GuardedBy("this")
     private final TreeMap<Integer, Running> running = new TreeMap<>();
@@ -61,8 +61,8 @@ public final class Trial {
     @GuardedBy("this")
     private int first = Integer.MAX_VALUE;
 
-    private Trial(Mutant product, int members, int seeds, Pattern noticedBy) {
-        this.product = product;
+    private Trial(Mutant mutant, int members, int seeds, Pattern noticedBy) {
+        this.mutant = mutant;
         this.members = members;
         this.seeds = seeds;
         this.noticedBy = noticedBy;
@@ -94,11 +94,11 @@ public final class Trial {
 
     private void startWorker() {
         Thread.ofPlatform().daemon(true).name("seeds").start(() -> {
-            for (int seed = take(); seed >= 0 && end(seed, complaint(seed)); seed = take()) {}
+            for (int seed = nextSeed(); seed >= 0 && finishSeed(seed, runSeed(seed)); seed = nextSeed()) {}
         });
     }
 
-    private synchronized int take() {
+    private synchronized int nextSeed() {
         if (next >= Math.min(seeds, first)) {
             return -1;
         }
@@ -106,9 +106,9 @@ public final class Trial {
         return next++;
     }
 
-    private @Nullable String complaint(int seed) {
+    private @Nullable String runSeed(int seed) {
         try {
-            product.simulate(seed, members);
+            mutant.simulate(seed, members);
             return null;
         } catch (AssertionError noticed) {
             // The cause omits the replay instructions and the trace.
@@ -121,12 +121,12 @@ public final class Trial {
     }
 
     /// Records the result of a seed. Returns false if the seed was already abandoned.
-    private synchronized boolean end(int seed, @Nullable String complaint) {
+    private synchronized boolean finishSeed(int seed, @Nullable String complaint) {
         if (running.remove(seed) == null) {
             return false;
         }
         if (complaint != null) {
-            complaints.put(seed, complaint);
+            failures.put(seed, complaint);
             if (noticedBy.matcher(complaint).find()) {
                 first = Math.min(first, seed);
             }
@@ -143,7 +143,7 @@ public final class Trial {
             for (var each : Map.copyOf(running).entrySet()) {
                 if (each.getValue().isOverdue()) {
                     // A thread cannot be stopped, so abandon it until the JVM exits and start a replacement.
-                    end(each.getKey(), "seed " + each.getKey() + " does not end");
+                    finishSeed(each.getKey(), "seed " + each.getKey() + " does not end");
                     startWorker();
                 }
             }
@@ -153,8 +153,8 @@ public final class Trial {
     private synchronized Result result(long nanos) {
         boolean noticed = first < seeds;
         var shown = noticed
-                ? complaints.get(first)
-                : complaints.isEmpty() ? null : complaints.firstEntry().getValue();
-        return new Result(noticed ? first : -1, shown, complaints.size() - (noticed ? 1 : 0), nanos);
+                ? failures.get(first)
+                : failures.isEmpty() ? null : failures.firstEntry().getValue();
+        return new Result(noticed ? first : -1, shown, failures.size() - (noticed ? 1 : 0), nanos);
     }
 }

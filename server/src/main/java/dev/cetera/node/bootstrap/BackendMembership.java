@@ -52,7 +52,7 @@ final class BackendMembership {
         var check = new BackendMembership(log.snapshot().conf(), file);
         for (var entry : log.entries()) {
             if (entry.index() <= index && entry.type() == EntryType.CONF_CHANGE) {
-                check.note(entry);
+                check.recordChange(entry);
             }
         }
         return check.resolve(stored);
@@ -60,7 +60,7 @@ final class BackendMembership {
 
     /// Records a membership change from the WAL. The WAL also contains rejected changes, so these sets are only an
     /// upper bound on the configuration. The promotion of a learner is never rejected.
-    private void note(Entry entry) throws IOException {
+    private void recordChange(Entry entry) throws IOException {
         ConfChange change;
         try {
             change = RaftCodec.decodeConfChange(entry.data());
@@ -93,7 +93,7 @@ final class BackendMembership {
         known.addAll(snapshot.learners());
         for (long id : known) {
             if (stored.member(id) == null && !removed.contains(id)) {
-                throw disagree(id, "is in the raft configuration but not in the backend");
+                throw mismatch(id, "is in the raft configuration but not in the backend");
             }
         }
         return stored.withMembers(members, stored.removed());
@@ -102,7 +102,7 @@ final class BackendMembership {
     private Member resolve(Member member, Membership stored) throws StartException {
         long id = member.id();
         if (stored.isRemoved(id)) {
-            throw disagree(id, "is both a member and a removed member in the backend");
+            throw mismatch(id, "is both a member and a removed member in the backend");
         }
         boolean mayVote = snapshot.voters().contains(id) || addedVoters.contains(id);
         if (member.learner()
@@ -112,15 +112,15 @@ final class BackendMembership {
             return member.asVoter();
         }
         if (!mayVote && !isLearnerSoFar(id)) {
-            throw disagree(id, "is in the backend but not in the raft configuration");
+            throw mismatch(id, "is in the backend but not in the raft configuration");
         }
         if (!member.learner() && !mayVote) {
-            throw disagree(id, "is a voter in the backend but a learner in the raft configuration");
+            throw mismatch(id, "is a voter in the backend but a learner in the raft configuration");
         }
         return member;
     }
 
-    private StartException disagree(long id, String how) {
+    private StartException mismatch(long id, String how) {
         return new StartException(
                 "the membership records disagree: member " + MemberId.text(id) + " " + how + " (" + file + ")"
                         + "; remove that member from the cluster with etcd, or replace this member with an empty one");

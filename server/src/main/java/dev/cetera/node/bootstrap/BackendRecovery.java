@@ -23,16 +23,16 @@ final class BackendRecovery {
             "recovering backend from snapshot error: database snapshot file path error: snap: snapshot file doesn't exist";
 
     private final Disk disk;
-    private final Path place;
+    private final Path backendFile;
     private final ShrinkPolicy shrinking;
     private final Snapshots snapshots;
 
     /// Creates a recovery for one backend file.
     ///
-    /// @param place the path of the member's backend
-    BackendRecovery(Disk disk, Path place, ShrinkPolicy shrinking, Snapshots snapshots) {
+    /// @param backendFile the path of the member's backend
+    BackendRecovery(Disk disk, Path backendFile, ShrinkPolicy shrinking, Snapshots snapshots) {
         this.disk = disk;
-        this.place = place;
+        this.backendFile = backendFile;
         this.shrinking = shrinking;
         this.snapshots = snapshots;
     }
@@ -42,36 +42,36 @@ final class BackendRecovery {
     /// @throws StartException if there is none, in which case the directory is unchanged
     Backend open(@Nullable Snapshot snapshot) throws IOException {
         if (snapshot == null) {
-            return Backend.open(disk, place, shrinking);
+            return Backend.open(disk, backendFile, shrinking);
         }
         long index = snapshot.meta().index();
-        if (!disk.exists(place)) {
+        if (!disk.exists(backendFile)) {
             // Opening would create an empty file and hide that the backend was missing.
-            return takeReceived(index, "is missing");
+            return installReceived(index, "is missing");
         }
-        var old = Backend.open(disk, place, shrinking);
+        var old = Backend.open(disk, backendFile, shrinking);
         if (old.consistentIndex() >= index) {
             return old;
         }
         // Close the old backend last, so that its lock excludes other processes until the new one is locked.
         try (old) {
-            return takeReceived(index, "holds entries up to index " + old.consistentIndex());
+            return installReceived(index, "holds entries up to index " + old.consistentIndex());
         }
     }
 
     /// Replaces the backend with the database received with the snapshot at `index`.
     ///
     /// @param state what is wrong with the current backend, for the error message
-    private Backend takeReceived(long index, String state) throws IOException {
+    private Backend installReceived(long index, String state) throws IOException {
         var received = snapshots.database(index);
         if (!disk.exists(received)) {
             throw new StartException(
-                    NO_BACKEND + " (" + place + " " + state + ", and the snapshot is of index " + index + ")");
+                    NO_BACKEND + " (" + backendFile + " " + state + ", and the snapshot is of index " + index + ")");
         }
         requireAtLeast(index, received);
-        disk.rename(received, place);
-        disk.syncDirectory(place.resolveSibling(""));
-        return Backend.open(disk, place, shrinking);
+        disk.rename(received, backendFile);
+        disk.syncDirectory(backendFile.resolveSibling(""));
+        return Backend.open(disk, backendFile, shrinking);
     }
 
     private void requireAtLeast(long index, Path received) throws IOException {

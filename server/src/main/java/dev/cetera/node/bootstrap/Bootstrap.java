@@ -91,21 +91,21 @@ public final class Bootstrap {
     private final MemberConfig config;
     private final ChangeListener watchers;
     private final CredentialProviders credentialProviders;
-    private final NodeEnvironment around;
+    private final NodeEnvironment environment;
     private final Snapshots snapshots;
     private final ForceNewClusterGuard forceGuard;
 
     /// Open files that a failed start must close.
     private final List<Closeable> opened = new ArrayList<>();
 
-    private Bootstrap(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around) {
+    private Bootstrap(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment) {
         this.disk = disk;
-        this.around = around;
+        this.environment = environment;
         this.config = config;
         this.watchers = watchers;
-        this.credentialProviders = new CredentialProviders(around.hashing(), around.tokens());
+        this.credentialProviders = new CredentialProviders(environment.hashing(), environment.tokens());
         this.snapshots = new Snapshots(disk, config.snapDir(), SNAP_LOG::log);
-        this.forceGuard = new ForceNewClusterGuard(disk, config, around);
+        this.forceGuard = new ForceNewClusterGuard(disk, config, environment);
     }
 
     /// Opens the data directory, creating it for a new member.
@@ -152,13 +152,13 @@ public final class Bootstrap {
         makeWritable(config.memberDir(), "cannot access member directory: ");
         makeWritable(config.snapDir(), "create snapshot directory error: ");
         var ownWalDir = config.walDir();
-        var above = ownWalDir == null ? null : ownWalDir.toAbsolutePath().getParent();
-        if (above != null) {
-            createDurably(above);
+        var parent = ownWalDir == null ? null : ownWalDir.toAbsolutePath().getParent();
+        if (parent != null) {
+            createDurably(parent);
         }
     }
 
-    private void makeWritable(Path dir, String complaint) throws StartException {
+    private void makeWritable(Path dir, String errorPrefix) throws StartException {
         try {
             DirPermissionCheck.lookFor(disk, dir);
             createDurably(dir);
@@ -166,7 +166,7 @@ public final class Bootstrap {
             disk.open(probe, OpenMode.CREATE).close();
             disk.delete(probe);
         } catch (IOException refused) {
-            throw new StartException(complaint + IoErrors.of(refused), refused);
+            throw new StartException(errorPrefix + IoErrors.of(refused), refused);
         }
     }
 
@@ -176,15 +176,15 @@ public final class Bootstrap {
     /// read-only file system rejects the sync.
     private void createDurably(Path dir) throws IOException {
         disk.createDirectories(dir);
-        var above = dir.toAbsolutePath().getParent();
-        while (above != null && disk.isWritable(above)) {
+        var parent = dir.toAbsolutePath().getParent();
+        while (parent != null && disk.isWritable(parent)) {
             try {
-                disk.syncDirectory(above);
+                disk.syncDirectory(parent);
             } catch (AccessDeniedException _) {
                 // This member did not create an unreadable directory or its ancestors.
                 return;
             }
-            above = above.getParent();
+            parent = parent.getParent();
         }
     }
 
@@ -192,8 +192,8 @@ public final class Bootstrap {
 
     private Result begin() throws IOException {
         var initialState = switch (config.clustering().beginning()) {
-            case FOUND -> new NewCluster(config, around).begin();
-            case JOIN -> new ExistingCluster(config, around).begin();
+            case FOUND -> new NewCluster(config, environment).begin();
+            case JOIN -> new ExistingCluster(config, environment).begin();
         };
         LOG.info("starting member " + MemberId.text(initialState.memberId()) + " in cluster "
                 + MemberId.text(initialState.clusterId()));
@@ -206,12 +206,12 @@ public final class Bootstrap {
         }
         disk.syncDirectory(config.snapDir());
         new StartRelease(disk, config).record(initialState.release());
-        around.release().set(initialState.release());
+        environment.release().set(initialState.release());
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
-        var wal = opened(Wal.create(disk, config.logDir(), metadata, around.walOptions()));
-        var legacy = new V2Store();
+        var wal = opened(Wal.create(disk, config.logDir(), metadata, environment.walOptions()));
+        var v2Store = new V2Store();
         var machine =
-                machine(backend, legacy, new Members(legacy, config.settings().number("max-learners")));
+                machine(backend, v2Store, new Members(v2Store, config.settings().number("max-learners")));
         return new Result(
                 initialState.memberId(),
                 initialState.clusterId(),
@@ -245,7 +245,7 @@ public final class Bootstrap {
     /// also names the corrupt snapshots.
     private Wal.Opened openLog(Wal.SnapshotMark mark) throws IOException {
         try {
-            return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, around.walOptions());
+            return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, environment.walOptions());
         } catch (IOException refused) {
             var setAside = snapshots.setAside();
             boolean mayFollow = refused instanceof CorruptionException
@@ -260,12 +260,12 @@ public final class Bootstrap {
     private Result restart(V2Deprecation v2Deprecation) throws IOException {
         var valid = new HashSet<>(Wal.validSnapshots(disk, config.logDir()));
         var snapshot = snapshots.newest(meta -> valid.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
-        var legacy = new V2Store();
-        var members = new Members(legacy, config.settings().number("max-learners"));
+        var v2Store = new V2Store();
+        var members = new Members(v2Store, config.settings().number("max-learners"));
         if (snapshot != null) {
-            recoverLegacy(snapshot, legacy, members);
+            recoverV2Store(snapshot, v2Store, members);
         } else if (!disk.exists(config.backendFile())) {
-            requireWhatWasRestored(valid);
+            requireNotRestored(valid);
         }
         var backend =
                 opened(new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
@@ -283,24 +283,26 @@ public final class Bootstrap {
         var recovered = new RecoveredState(
                 replay.hardState(),
                 snapshot == null ? SnapshotMeta.NONE : snapshot.meta(),
-                following(mark, replay.entries()),
+                dropStaleEntries(mark, replay.entries()),
                 mark.index());
-        if (beginningWasCutShort(recovered)) {
-            recovered = writeFirstEntries(wal, beginningOf(replay.metadata()));
+        if (isBootstrapIncomplete(recovered)) {
+            recovered = writeFirstEntries(wal, initialStateOf(replay.metadata()));
         }
-        var machine = machine(backend, legacy, members);
-        boolean hasV2Content = legacy.hasUserKeys();
+        var machine = machine(backend, v2Store, members);
+        boolean hasV2Content = v2Store.hasUserKeys();
         recovered = loadBackendMembership(recovered, machine.machine());
-        around.release()
+        environment
+                .release()
                 .set(new StartRelease(disk, config)
-                        .ofRestart(memberId, members.now().version(), recovered.entries(), backend, around.peers()));
-        v2Deprecation.check(around.release().get(), snapshot, hasV2Content, recovered);
+                        .ofRestart(
+                                memberId, members.now().version(), recovered.entries(), backend, environment.peers()));
+        v2Deprecation.check(environment.release().get(), snapshot, hasV2Content, recovered);
         boolean forced = forceGuard.shouldForce(replay.metadata(), recovered, machine.machine());
-        if (isLeftBehind(memberId, recovered, machine.machine(), forced)) {
-            recovered = goOnBehind(wal, recovered, machine.machine());
+        if (isWalBehindBackend(memberId, recovered, machine.machine(), forced)) {
+            recovered = advanceWalToBackend(wal, recovered, machine.machine());
         }
         if (forced) {
-            recovered = forceAlone(wal, memberId, clusterId, recovered, machine.machine());
+            recovered = forceNewCluster(wal, memberId, clusterId, recovered, machine.machine());
         } else {
             LearnerLimit.check(config, members.now().members(), members.now().version());
             LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
@@ -308,8 +310,8 @@ public final class Bootstrap {
         }
         // An initial member's first entries are committed, so a commit index of 0 means a joining member that has not
         // learned its peers yet.
-        boolean knowsNobody = recovered.hardState().commit() == 0;
-        List<Member> remotes = knowsNobody ? new ExistingCluster(config, around).others() : List.of();
+        boolean knowsNoPeers = recovered.hardState().commit() == 0;
+        List<Member> remotes = knowsNoPeers ? new ExistingCluster(config, environment).others() : List.of();
         return new Result(
                 memberId,
                 clusterId,
@@ -370,7 +372,7 @@ public final class Bootstrap {
     /// Fails if a restored member has lost both its backend and its snapshot. Restored keys exist only in the
     /// backend, not in any entry, and only a restore records a snapshot of term 1 in the WAL. If the WAL survived
     /// on another disk, it would be replayed on an empty store, and this member would silently diverge.
-    private void requireWhatWasRestored(Set<Wal.SnapshotMark> marks) throws StartException {
+    private void requireNotRestored(Set<Wal.SnapshotMark> marks) throws StartException {
         if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
             throw new StartException(
                     "this member was restored from a backup, and its keys are lost: found neither "
@@ -381,7 +383,7 @@ public final class Bootstrap {
 
     /// Drops the entries from the first one whose term is older than the snapshot's. They were in the log before a
     /// leader sent the snapshot and were never committed, but etcd leaves them in the WAL.
-    private static List<Entry> following(Wal.SnapshotMark snapshot, List<Entry> entries) {
+    private static List<Entry> dropStaleEntries(Wal.SnapshotMark snapshot, List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
             if (entries.get(i).term() < snapshot.term()) {
                 return entries.subList(0, i);
@@ -392,7 +394,7 @@ public final class Bootstrap {
 
     /// Returns whether the WAL was created but its first entries were not fully persisted. The member has not voted
     /// or acknowledged anything in that case.
-    private static boolean beginningWasCutShort(RecoveredState recovered) {
+    private static boolean isBootstrapIncomplete(RecoveredState recovered) {
         return recovered.snapshot().index() == 0
                 && recovered.hardState().equals(HardState.NONE)
                 && recovered.entries().stream()
@@ -401,11 +403,11 @@ public final class Bootstrap {
 
     /// Rebuilds the initial state for which the WAL was created. A joining member needs only the IDs in the WAL's
     /// metadata.
-    private InitialState beginningOf(Wal.Metadata metadata) throws StartException {
+    private InitialState initialStateOf(Wal.Metadata metadata) throws StartException {
         if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
             return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.DEFAULT);
         }
-        var initialState = new NewCluster(config, around).describe();
+        var initialState = new NewCluster(config, environment).describe();
         if (initialState.memberId() != metadata.nodeId() || initialState.clusterId() != metadata.clusterId()) {
             throw new StartException("the WAL in " + config.logDir() + " was created for member "
                     + MemberId.text(metadata.nodeId()) + " of cluster " + MemberId.text(metadata.clusterId())
@@ -419,18 +421,18 @@ public final class Bootstrap {
     /// missing entries. This happens if the two files were copied at different times or a disk lost synced writes.
     /// New entries at those indexes would be skipped as already applied, and their clients would never get a
     /// response.
-    private boolean isLeftBehind(long memberId, RecoveredState recovered, StateMachine machine, boolean forced)
+    private boolean isWalBehindBackend(long memberId, RecoveredState recovered, StateMachine machine, boolean forced)
             throws IOException {
         var backend = machine.backend();
         long last = ForceNewCluster.lastIndex(recovered);
-        long contained = backend.consistentIndex();
+        long consistentIndex = backend.consistentIndex();
 
-        if (contained <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, machine))) {
+        if (consistentIndex <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, machine))) {
             return false;
         }
         var gap = "the WAL in " + config.logDir() + " ends at index " + last + ", and " + config.backendFile()
-                + " holds entries up to index " + contained;
-        if (contained - last > MAX_MISSING_ENTRIES) {
+                + " holds entries up to index " + consistentIndex;
+        if (consistentIndex - last > MAX_MISSING_ENTRIES) {
             throw new StartException(gap + ": they do not match; restore the matching WAL, or create a new"
                     + " member from the database with 'snapshot restore --skip-hash-check'");
         }
@@ -441,8 +443,9 @@ public final class Bootstrap {
     /// Creates a snapshot at the backend's consistent index, as if a leader had sent it, and continues the WAL from
     /// there. Members that join later receive the database, because no log has all the entries that produced it. A
     /// crash in between leaves a snapshot file that is ignored, and the next start repeats this step.
-    private RecoveredState goOnBehind(Wal wal, RecoveredState before, StateMachine machine) throws IOException {
-        var time = around.time();
+    private RecoveredState advanceWalToBackend(Wal wal, RecoveredState before, StateMachine machine)
+            throws IOException {
+        var time = environment.time();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
             // The backend already contains these entries. Applying them rebuilds the state that only the snapshot
@@ -462,20 +465,20 @@ public final class Bootstrap {
         return new RecoveredState(state, meta, List.of(), meta.index());
     }
 
-    private static RecoveredState forceAlone(
+    private static RecoveredState forceNewCluster(
             Wal wal, long memberId, long clusterId, RecoveredState before, StateMachine machine) throws IOException {
         var forced = ForceNewCluster.force(
                 memberId, before, machine.backend().consistentIndex(), machine.members(), machine.membershipIndex());
         var recovered = forced.recovered();
         wal.append(recovered.hardState(), forced.appended());
         wal.sync();
-        ForceNewCluster.tell(memberId, clusterId, recovered.hardState().commit());
+        ForceNewCluster.logRestart(memberId, clusterId, recovered.hardState().commit());
         return recovered;
     }
 
-    private void recoverLegacy(Snapshot snapshot, V2Store legacy, Members members) throws IOException {
+    private void recoverV2Store(Snapshot snapshot, V2Store v2Store, Members members) throws IOException {
         try {
-            legacy.recover(snapshot.data());
+            v2Store.recover(snapshot.data());
             members.load();
         } catch (V2FormatException damaged) {
             throw new StartException(
@@ -490,11 +493,11 @@ public final class Bootstrap {
         LOG.info("recovered store from snapshot at index " + snapshot.meta().index());
     }
 
-    private StateMachine.Opened machine(Backend backend, V2Store legacy, Members members) throws IOException {
-        var limits = around.sizes().state();
+    private StateMachine.Opened machine(Backend backend, V2Store v2Store, Members members) throws IOException {
+        var limits = environment.sizes().state();
         return StateMachine.open(
                 backend,
-                legacy,
+                v2Store,
                 members,
                 Lessor.minTtlSeconds(config.electionTicks(), config.tickMillis()),
                 config.effectiveQuotaBytes(),

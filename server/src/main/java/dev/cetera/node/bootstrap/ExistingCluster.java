@@ -27,16 +27,16 @@ import org.jspecify.annotations.Nullable;
 /// cluster ID come from the existing members. Immutable.
 final class ExistingCluster {
     /// etcd's timeout for each request to a member.
-    private static final long ASK_NANOS = 10_000_000_000L;
+    private static final long REQUEST_TIMEOUT_NANOS = 10_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
 
     private final MemberConfig config;
-    private final NodeEnvironment around;
+    private final NodeEnvironment environment;
 
-    ExistingCluster(MemberConfig config, NodeEnvironment around) {
+    ExistingCluster(MemberConfig config, NodeEnvironment environment) {
         this.config = config;
-        this.around = around;
+        this.environment = environment;
     }
 
     /// Fetches this member's initial state from the running cluster.
@@ -70,7 +70,7 @@ final class ExistingCluster {
 
     /// Derives the release from the members' server versions, because a provisional cluster version does not reveal it.
     private Version provisionalRelease(List<Member> members, long own) throws StartException {
-        var releases = new RemoteCluster(around.peers())
+        var releases = new RemoteCluster(environment.peers())
                 .versions(members, own).stream()
                         .flatMap(versions -> Stream.ofNullable(Version.parse(versions.server())))
                         .toList();
@@ -102,10 +102,10 @@ final class ExistingCluster {
             return List.of();
         }
         var urls = NewCluster.others(local, config.name());
-        return switch (new RemoteCluster(around.peers()).ask(urls, ASK_NANOS)) {
+        return switch (new RemoteCluster(environment.peers()).ask(urls, REQUEST_TIMEOUT_NANOS)) {
             case RemoteCluster.Found(var view) -> view.members();
-            case RemoteCluster.NotFound nobody -> {
-                RemoteCluster.tell(nobody);
+            case RemoteCluster.NotFound notFound -> {
+                RemoteCluster.logFailures(notFound);
                 yield List.of();
             }
         };
@@ -123,7 +123,7 @@ final class ExistingCluster {
 
     private ClusterView fetch(InitialCluster local) throws StartException {
         var urls = NewCluster.others(local, config.name());
-        var result = new RemoteCluster(around.peers()).ask(urls, ASK_NANOS);
+        var result = new RemoteCluster(environment.peers()).ask(urls, REQUEST_TIMEOUT_NANOS);
         return switch (result) {
             case RemoteCluster.Found(var view)
             when view.members().isEmpty() ->
@@ -131,8 +131,8 @@ final class ExistingCluster {
                         "cannot fetch cluster info from peer urls: failed to get raft cluster member(s)"
                                 + " from the given urls.");
             case RemoteCluster.Found(var view) -> view;
-            case RemoteCluster.NotFound nobody -> {
-                RemoteCluster.tell(nobody);
+            case RemoteCluster.NotFound notFound -> {
+                RemoteCluster.logFailures(notFound);
                 throw new StartException("cannot fetch cluster info from peer urls: could not retrieve cluster"
                         + " information from the given urls");
             }
@@ -144,18 +144,18 @@ final class ExistingCluster {
     private List<Member> match(InitialCluster local, ClusterView view) throws StartException {
         var names = new ArrayList<>(local.names());
         names.sort(Comparator.comparing(name -> local.urls(name).getFirst()));
-        var there = new ArrayList<>(view.members());
-        there.sort(Comparator.comparing(member -> sorted(member.peerUrls()).getFirst()));
-        if (names.size() != there.size()) {
-            throw unequal(view, "member count is unequal");
+        var existing = new ArrayList<>(view.members());
+        existing.sort(Comparator.comparing(member -> sorted(member.peerUrls()).getFirst()));
+        if (names.size() != existing.size()) {
+            throw validationError(view, "member count is unequal");
         }
         var resolved = new HashMap<String, String>();
-        UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, around.resolve());
+        UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, environment.resolve());
         var unmatched = new ArrayList<>(names);
         var nameById = new HashMap<Long, String>();
         // Match identical URLs first: they need no lookup, and several names may resolve to one address.
         for (var comparison : List.of(UnaryOperator.<String>identity(), resolve)) {
-            for (var member : there) {
+            for (var member : existing) {
                 if (!nameById.containsKey(member.id())) {
                     unmatched.stream()
                             .filter(name -> difference(member, local.urls(name), comparison)
@@ -167,17 +167,17 @@ final class ExistingCluster {
             }
         }
         var matched = new ArrayList<Member>();
-        for (var member : there) {
+        for (var member : existing) {
             var name = nameById.get(member.id());
             if (name == null) {
                 // The message combines those of etcd 3.4 and later and of 3.3, which compares the two lists in sorted
                 // order.
                 var firstDifference = IntStream.range(0, names.size())
-                        .mapToObj(i -> difference(there.get(i), local.urls(names.get(i)), resolve))
+                        .mapToObj(i -> difference(existing.get(i), local.urls(names.get(i)), resolve))
                         .filter(text -> !text.isEmpty())
                         .findFirst()
                         .orElse("");
-                throw unequal(
+                throw validationError(
                         view,
                         "PeerURLs: no match found for existing member (" + MemberId.text(member.id()) + ", "
                                 + bracketed(member.peerUrls()) + "), unmatched member while checking PeerURLs ("
@@ -196,7 +196,7 @@ final class ExistingCluster {
         return urls.stream().sorted().toList();
     }
 
-    private static StartException unequal(ClusterView view, String why) {
+    private static StartException validationError(ClusterView view, String why) {
         var members = view.members().stream()
                 .map(member -> "&{ID:" + MemberId.text(member.id()) + " RaftAttributes:{PeerURLs:"
                         + bracketed(member.peerUrls()) + "} Attributes:{Name:" + member.name() + " ClientURLs:"
@@ -219,16 +219,16 @@ final class ExistingCluster {
             if (version == null) {
                 continue;
             }
-            var most = Releases.NEWEST.withoutPatch();
+            var max = Releases.NEWEST.withoutPatch();
             if (VersionPolicy.isTooOld(version)) {
                 LOG.warning("the running cluster version(" + version.text()
                         + ") is lower than the minimal cluster version(" + VersionPolicy.MIN_CLUSTER.text()
                         + ") supported");
                 return null;
             }
-            if (VersionPolicy.isTooNew(version, most)) {
+            if (VersionPolicy.isTooNew(version, max)) {
                 LOG.warning("the running cluster version(" + version.text()
-                        + ") is higher than the maximum cluster version(" + most.text() + ") supported");
+                        + ") is higher than the maximum cluster version(" + max.text() + ") supported");
                 return null;
             }
             compatible = VersionPolicy.later(compatible, version);
@@ -240,7 +240,7 @@ final class ExistingCluster {
         var id = MemberId.text(member.id());
         String text;
         try {
-            text = RemoteCluster.await(around.peers().versions(member), ASK_NANOS)
+            text = RemoteCluster.await(environment.peers().versions(member), REQUEST_TIMEOUT_NANOS)
                     .cluster();
         } catch (PeerException failed) {
             LOG.warning("cannot get the version of member " + id + " (" + failed.getMessage() + ")");

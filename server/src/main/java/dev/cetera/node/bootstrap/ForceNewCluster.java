@@ -41,17 +41,18 @@ final class ForceNewCluster {
 
     /// Computes the state of the single-member cluster.
     ///
-    /// @param contained the backend's consistent index; entries up to it are committed even if the WAL's commit
+    /// @param consistentIndex the backend's consistent index; entries up to it are committed even if the WAL's
+    ///     commit
     ///     index, which is written without a sync, is lower
     /// @param members the membership that the member starts from; not modified
     /// @param skipUpTo the index up to which `members` already reflects the entries
     /// @throws IOException if an entry cannot be decoded
-    static Forced force(long memberId, RecoveredState before, long contained, Members members, long skipUpTo)
+    static Forced force(long memberId, RecoveredState before, long consistentIndex, Members members, long skipUpTo)
             throws IOException {
         long known =
-                Math.max(Math.max(before.hardState().commit(), before.snapshot().index()), contained);
+                Math.max(Math.max(before.hardState().commit(), before.snapshot().index()), consistentIndex);
         var kept = new ArrayList<Entry>();
-        var judges = members.copy();
+        var membership = members.copy();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
             // Entries persisted while this member is the only voter are committed, and may have been acknowledged.
@@ -59,7 +60,7 @@ final class ForceNewCluster {
                 break;
             }
             kept.add(entry);
-            conf = entry.index() <= skipUpTo ? conf : after(conf, entry, judges);
+            conf = entry.index() <= skipUpTo ? conf : confAfter(conf, entry, membership);
         }
         if (kept.size() < before.entries().size()) {
             LOG.info("discarding " + (before.entries().size() - kept.size()) + " uncommitted WAL entries");
@@ -82,10 +83,10 @@ final class ForceNewCluster {
     /// @param machine the freshly opened state machine; not modified
     /// @throws IOException if an entry or the backend cannot be read
     static boolean isAlone(long memberId, RecoveredState before, StateMachine machine) throws IOException {
-        var judges = machine.members().copy();
+        var membership = machine.members().copy();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
-            conf = entry.index() <= machine.membershipIndex() ? conf : after(conf, entry, judges);
+            conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, membership);
         }
         var ids = new ArrayList<String>();
         machine.backend().forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
@@ -98,7 +99,7 @@ final class ForceNewCluster {
         var members = machine.members().copy();
         var conf = log.snapshot().conf();
         for (var entry : log.entries()) {
-            conf = entry.index() <= machine.membershipIndex() ? conf : after(conf, entry, members);
+            conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, members);
         }
         return members.now().members();
     }
@@ -126,18 +127,18 @@ final class ForceNewCluster {
 
     /// Returns raft's configuration after an entry. The log also contains rejected changes, which have no effect.
     ///
-    /// @param judges the membership before the entry, which is updated in place
-    private static ConfState after(ConfState conf, Entry entry, Members judges) throws IOException {
+    /// @param membership the membership before the entry, which is updated in place
+    private static ConfState confAfter(ConfState conf, Entry entry, Members membership) throws IOException {
         try {
             return switch (entry.type()) {
                 case NORMAL -> conf;
                 case CONF_CHANGE -> {
                     var change = RaftCodec.decodeConfChange(entry.data());
-                    yield judges.apply(change) instanceof MembershipChange.Refused ? conf : conf.with(change);
+                    yield membership.apply(change) instanceof MembershipChange.Refused ? conf : conf.with(change);
                 }
                 case CONF_CHANGE_V2 -> {
                     var change = RaftCodec.decodeConfChangeV2(entry.data());
-                    yield judges.apply(change) == null ? conf : conf.with(change);
+                    yield membership.apply(change) == null ? conf : conf.with(change);
                 }
             };
         } catch (MalformedException | V2FormatException damaged) {
@@ -172,7 +173,7 @@ final class ForceNewCluster {
         return changes;
     }
 
-    static void tell(long memberId, long clusterId, long commit) {
+    static void logRestart(long memberId, long clusterId, long commit) {
         LOG.info("forcing restart of member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                 + " at commit index " + commit);
     }

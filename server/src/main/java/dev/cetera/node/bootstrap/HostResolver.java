@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 /// Confined to the thread that opens the member.
 public final class HostResolver implements UnaryOperator<String> {
     private static final Log LOG = Log.of("pkg/netutil");
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_MILLIS = 1000;
 
     /// Resolves a host name to an address.
@@ -37,7 +37,7 @@ public final class HostResolver implements UnaryOperator<String> {
     HostResolver(Lookup lookup, TimeSource time) {
         this.lookup = lookup;
         this.time = time;
-        this.deadlineNanos = time.nanos() + PATIENCE_NANOS;
+        this.deadlineNanos = time.nanos() + TIMEOUT_NANOS;
     }
 
     /// Returns the URL with its host name replaced by an address, if it can be resolved.
@@ -50,8 +50,8 @@ public final class HostResolver implements UnaryOperator<String> {
             return url;
         }
         int at = url.indexOf("//") + 2;
-        var named = url.substring(at);
-        return url.substring(0, at) + known.computeIfAbsent(named, this::resolved);
+        var hostPort = url.substring(at);
+        return url.substring(0, at) + known.computeIfAbsent(hostPort, this::resolved);
     }
 
     private static boolean isAddress(String host) {
@@ -64,31 +64,31 @@ public final class HostResolver implements UnaryOperator<String> {
 
     /// Resolves the host, retrying until the deadline. Returns the argument if that fails.
     ///
-    /// @param named the host and port
-    private String resolved(String named) {
-        int colon = named.lastIndexOf(':');
+    /// @param hostPort the host and port
+    private String resolved(String hostPort) {
+        int colon = hostPort.lastIndexOf(':');
         while (true) {
             try {
-                var address = lookup.address(named.substring(0, colon));
+                var address = lookup.address(hostPort.substring(0, colon));
                 var text = address.getHostAddress();
-                var resolved = (text.contains(":") ? "[" + text + "]" : text) + named.substring(colon);
-                LOG.info("resolving " + named + " to " + resolved);
+                var resolved = (text.contains(":") ? "[" + text + "]" : text) + hostPort.substring(colon);
+                LOG.info("resolving " + hostPort + " to " + resolved);
                 return resolved;
             } catch (UnknownHostException unknown) {
-                if (time.nanos() - deadlineNanos >= 0 || !pause(named, unknown)) {
-                    LOG.error("could not resolve host " + named);
-                    return named;
+                if (time.nanos() - deadlineNanos >= 0 || !pause(hostPort, unknown)) {
+                    LOG.error("could not resolve host " + hostPort);
+                    return hostPort;
                 }
             }
         }
     }
 
-    private static boolean pause(String named, UnknownHostException unknown) {
-        LOG.warning("failed resolving host " + named + " (" + unknown.getMessage() + "); retrying in 1s");
+    private static boolean pause(String hostPort, UnknownHostException unknown) {
+        LOG.warning("failed resolving host " + hostPort + " (" + unknown.getMessage() + "); retrying in 1s");
         try {
             Thread.sleep(PAUSE_MILLIS);
             return true;
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return false;
         }

@@ -12,14 +12,14 @@ import java.util.List;
 /// coordination. Immutable.
 final class NewCluster {
     /// etcd's timeout for each request. It is short because most other members are not running yet.
-    private static final long ASK_NANOS = 1_000_000_000;
+    private static final long REQUEST_TIMEOUT_NANOS = 1_000_000_000;
 
     private final MemberConfig config;
-    private final NodeEnvironment around;
+    private final NodeEnvironment environment;
 
-    NewCluster(MemberConfig config, NodeEnvironment around) {
+    NewCluster(MemberConfig config, NodeEnvironment environment) {
         this.config = config;
-        this.around = around;
+        this.environment = environment;
     }
 
     /// Derives the initial state from the flags.
@@ -33,7 +33,7 @@ final class NewCluster {
         try {
             var cluster = InitialCluster.parse(config.initialCluster());
             cluster.check(config.name());
-            cluster.checkAdvertised(config.name(), config.peerUrls(), around.resolve());
+            cluster.checkAdvertised(config.name(), config.peerUrls(), environment.resolve());
             return cluster;
         } catch (BadClusterException bad) {
             throw new StartException(String.valueOf(bad.getMessage()), bad);
@@ -58,7 +58,7 @@ final class NewCluster {
     InitialState begin() throws StartException {
         var cluster = cluster();
         var initialState = describe(cluster);
-        var running = new RemoteCluster(around.peers()).ask(others(cluster, config.name()), ASK_NANOS);
+        var running = new RemoteCluster(environment.peers()).ask(others(cluster, config.name()), REQUEST_TIMEOUT_NANOS);
         if (running instanceof RemoteCluster.Found(var view)) {
             for (var member : view.members()) {
                 if (member.id() == initialState.memberId()

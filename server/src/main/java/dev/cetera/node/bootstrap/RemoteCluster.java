@@ -92,9 +92,9 @@ final class RemoteCluster {
     ///
     /// @throws PeerException if the request fails or times out
     /// @throws StartException if the thread is interrupted
-    static <T> T await(CompletableFuture<T> answer, long nanos) throws PeerException, StartException {
+    static <T> T await(CompletableFuture<T> future, long nanos) throws PeerException, StartException {
         try {
-            return answer.get(nanos, TimeUnit.NANOSECONDS);
+            return future.get(nanos, TimeUnit.NANOSECONDS);
         } catch (TimeoutException late) {
             throw new PeerException("request timed out", late);
         } catch (ExecutionException failed) {
@@ -106,7 +106,7 @@ final class RemoteCluster {
         }
     }
 
-    static void tell(NotFound found) {
+    static void logFailures(NotFound found) {
         found.whyNot().forEach(LOG::warning);
     }
 }
