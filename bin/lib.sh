@@ -64,14 +64,14 @@ find_jdk() {
 }
 
 # Runs Maven under the JDK that was found. Its own libraries use what newer JDKs warn about, hence the first option.
-# A build is too short for C2 to pay off.
+# A build is too short for C2 to pay off, unless it runs the analyzers; `maven_compiler` then has other options.
 maven() {
   if ! command -v mvn >/dev/null; then
     # shellcheck source=bin/install.sh
     . "$root/bin/install.sh"
     apt_install maven || die "Maven is needed to build Cetera: apt-get install maven (3.8 or newer)."
   fi
-  MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow -XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" \
+  MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow -XX:+UseParallelGC ${maven_compiler--XX:TieredStopAtLevel=1} ${MAVEN_OPTS:-}" \
     mvn -B -ntp -Dstyle.color=never -f "$root/pom.xml" "$@"
 }
 

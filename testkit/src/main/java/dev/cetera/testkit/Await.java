@@ -7,7 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Waits, with a deadline, for a condition that another thread or process brings about.
 public final class Await {
-    private static final long POLL_NANOS = 5_000_000;
+    private static final long MIN_POLL_NANOS = 5_000_000;
+    private static final long MAX_POLL_NANOS = 100_000_000;
+
+    /// The pause is this fraction of the time waited so far. Many conditions are requests to a process that is
+    /// starting, and frequent polls take its CPU.
+    private static final int POLL_DIVISOR = 25;
 
     private Await() {}
 
@@ -28,7 +33,8 @@ public final class Await {
             } catch (Exception e) {
                 last = e;
             }
-            LockSupport.parkNanos(POLL_NANOS);
+            LockSupport.parkNanos(
+                    Math.min(Math.max((System.nanoTime() - start) / POLL_DIVISOR, MIN_POLL_NANOS), MAX_POLL_NANOS));
         } while (System.nanoTime() - start < deadline.toNanos());
         throw new AssertionError(what + ": not within " + deadline, last);
     }

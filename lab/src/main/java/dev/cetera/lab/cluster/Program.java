@@ -61,7 +61,8 @@ public record Program(String name, List<String> command, Map<String, String> env
     /// without C2, without compiling by the cached profiles, and without verifying the cache.
     public static Program underTest() {
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
-        String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining";
+        String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
+                + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
         return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + userOptions));
     }
 

@@ -128,7 +128,7 @@ class BackupInteropTest {
         var cluster = evidence.closing(Cluster.of(dir, 3)).start(programs);
         cluster.moveLeader(cluster.member(2));
         var client = client(cluster.member(2));
-        var writers = evidence.closing(Writers.start(cluster.members(), Writers.Pace.GENTLE, 1));
+        var writers = evidence.closing(Writers.start(cluster.members(), Writers.Pace.LIGHT, 1));
         var killed = evidence.closing(BackupProcess.start(dir, cluster.members()));
         killed.awaitRestorable(1, revision(client) + 100);
         killed.close();

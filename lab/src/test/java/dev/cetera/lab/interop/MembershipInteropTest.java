@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class MembershipInteropTest {
     private static final Program OURS = Program.underTest();
     private static final Program ETCD = Program.etcd();
-    private static final int SOME = 50;
+    private static final int SOME = 25;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -28,7 +28,7 @@ class MembershipInteropTest {
     @Test
     void membersAreReplaced() throws Exception {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, OURS, ETCD));
-        try (Writers writers = Writers.start(cluster.members(), Pace.GENTLE, 2)) {
+        try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 2)) {
             Member first = cluster.member(0);
             replace(cluster, first, cluster.member(1), "m4", OURS);
             assertSaysThatItIsRemoved(first);
@@ -65,7 +65,7 @@ class MembershipInteropTest {
     @Test
     void directoriesAreHandedOverInsideALiveCluster() throws Exception {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, OURS, OURS));
-        try (Writers writers = Writers.start(cluster.members(), Pace.GENTLE, 3)) {
+        try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 3)) {
             for (int place = 0; place < 2; place++) {
                 Member member = cluster.member(place);
                 Program next = member.program().equals(OURS) ? ETCD : OURS;

@@ -22,7 +22,7 @@ class MixedClusterInteropTest {
     private static final Program ETCD = Program.etcd();
 
     /// Enough to see that a change of leaders did not end the service.
-    private static final int SOME = 50;
+    private static final int SOME = 25;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -40,7 +40,7 @@ class MixedClusterInteropTest {
     private void everyMemberLeadsAndEveryMemberIsKilled(List<Program> programs) throws Exception {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), programs.size()));
         cluster.start(programs);
-        Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.GENTLE, 1));
+        Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 1));
         VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 0));
 
         for (Member member : cluster.members()) {

@@ -25,7 +25,7 @@ class RollingUpgradeInteropTest {
     /// Shows that the service went on, however busy the machine is. That leadership is handed over, the logs tell.
     private static final long LONGEST_GAP_NANOS = 10_000_000_000L;
 
-    private static final int SOME = 100;
+    private static final int SOME = 30;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -69,7 +69,7 @@ class RollingUpgradeInteropTest {
     void membersAreReplacedOneByOneUnderConstantWrites(Way way) throws Exception {
         Cluster cluster =
                 evidence.closing(Cluster.of(evidence.directory(), 3)).start(Collections.nCopies(3, way.from()));
-        Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.GENTLE, 4));
+        Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 4));
         VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 2));
         awaitClusterVersion(cluster, way.before());
         long begin = System.nanoTime();

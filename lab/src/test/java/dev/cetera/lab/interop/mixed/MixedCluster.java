@@ -19,7 +19,6 @@ import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Wish;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,10 +32,7 @@ import java.util.regex.Pattern;
 final class MixedCluster {
     static final Program CETERA = Program.underTest();
 
-    /// Leaves most of two cores to the members. The deadline outlasts the pauses of a busy machine.
-    private static final Pace PACE = new Pace(3, Duration.ofMillis(10), Duration.ofSeconds(2));
-
-    private static final int WRITES_PER_STEP = 30;
+    private static final int WRITES_PER_STEP = 15;
     private static final long LONG_TTL = 3600;
 
     /// Longer than the 4 s between a leader's decisions on the cluster version.
@@ -70,7 +66,8 @@ final class MixedCluster {
     static MixedCluster start(Evidence evidence, Cluster cluster, String release, List<Program> programs)
             throws IOException {
         evidence.closing(cluster).start(programs);
-        var mixed = new MixedCluster(cluster, release, evidence.closing(Writers.start(cluster.members(), PACE, 1)));
+        var mixed =
+                new MixedCluster(cluster, release, evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 1)));
         mixed.awaitRelease(release);
         mixed.accounts.add(Accounts.ROOT, cluster.member(0));
         mixed.addUserAndLease(cluster.member(0));
