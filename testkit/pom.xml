@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-testkit</artifactId>
   <name>Cetera testkit</name>
-  <description>Test utilities shared by all modules: random seeds, waiting and failure artifacts.</description>
+  <description>Test utilities shared by all modules: random seeds, waiting, failure artifacts and API listings.</description>
   <properties>
     <!-- Not published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -27,6 +27,12 @@
       <artifactId>assertj-core</artifactId>
       <version>${assertj.version}</version>
       <scope>compile</scope>
+    </dependency>
+    <!-- For Signatures, whose users have their own version. -->
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 </project>

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// The server flags, environment variables, configuration file keys and `ceteractl` commands of commit 441248d keep
-/// their names, types and defaults. Help texts are not pinned.
+/// The server flags, environment variables, configuration file keys and `ceteractl` commands of the released commits
+/// keep their names, types and defaults. Help texts are not pinned.
 class CommandLinesTest {
     private static final Pattern EXPECTED_TYPE = Pattern.compile("cannot unmarshal .* of type ([\\w.\\[\\]]+)");
 

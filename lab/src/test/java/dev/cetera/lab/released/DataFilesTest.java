@@ -30,6 +30,7 @@ import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -43,8 +44,10 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// A data directory and a backup written by commit 441248d open with all their contents.
+/// The data directories and backups that the released commits wrote open with all their contents.
 ///
 /// The script below made the fixtures, and recorded the expected contents from the released server. It runs in Bash
 /// in an empty directory. `REL` is a built checkout of the release, `PORT` is a free port, `URL` is
@@ -80,6 +83,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// jar cMf data-dir.zip -C data member; gzip -9n data-dir.zip backup.db
 /// ```
 ///
+/// For the fixtures in `6b7a59f8`, `serve` also had `--initial-cluster-release=3.7`. After `ctl auth enable`, the
+/// command `ctl --user=root:root-password backup run --to=continuous &` ran until after `dump "$PORT" > backup.txt`,
+/// and `jar cMf continuous.zip -C continuous .` packed its files.
+///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
 class DataFilesTest {
@@ -91,11 +98,44 @@ class DataFilesTest {
         dump(Integer.parseInt(args[0])).forEach(System.out::println);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "6b7a59f8/"})
+    void theDataDirectoryOfAKilledMemberOpensWhole(String fixtures) throws Exception {
+        unzip(new GZIPInputStream(Baselines.open(fixtures + "data-dir.zip.gz")), directory);
+
+        assertContents(directory, fixtures + "data-dir.txt");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "6b7a59f8/"})
+    void theBackupRestoresAndOpensWhole(String fixtures) throws Exception {
+        var backup = directory.resolve("backup.db");
+        try (var in = new GZIPInputStream(Baselines.open(fixtures + "backup.db.gz"))) {
+            Files.copy(in, backup);
+        }
+        var data = directory.resolve("data");
+
+        ceteractl("snapshot", "restore", backup.toString(), "--data-dir=" + data);
+
+        assertContents(data, fixtures + "backup.txt");
+    }
+
     @Test
-    void theDataDirectoryOfAKilledMemberOpensWhole() throws Exception {
-        try (var zip = new ZipInputStream(new GZIPInputStream(Baselines.open("data-dir.zip.gz")))) {
+    void theContinuousBackupVerifiesRestoresAndOpensWhole() throws Exception {
+        var backup = directory.resolve("continuous");
+        unzip(Baselines.open("6b7a59f8/continuous.zip"), Files.createDirectory(backup));
+        var data = directory.resolve("data");
+
+        ceteractl("backup", "verify", "--from=" + backup);
+        ceteractl("backup", "restore", "--from=" + backup, "--bump-revision=0", "--data-dir=" + data);
+
+        assertContents(data, "6b7a59f8/backup.txt");
+    }
+
+    private static void unzip(InputStream archive, Path target) throws IOException {
+        try (var zip = new ZipInputStream(archive)) {
             for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                var path = directory.resolve(entry.getName());
+                var path = target.resolve(entry.getName());
                 if (entry.isDirectory()) {
                     Files.createDirectories(path);
                 } else {
@@ -103,26 +143,17 @@ class DataFilesTest {
                 }
             }
         }
-
-        assertContents(directory, "data-dir.txt");
     }
 
-    @Test
-    void theBackupRestoresAndOpensWhole() throws Exception {
-        var backup = directory.resolve("backup.db");
-        try (var in = new GZIPInputStream(Baselines.open("backup.db.gz"))) {
-            Files.copy(in, backup);
-        }
-        var data = directory.resolve("data");
+    private static void ceteractl(String... arguments) {
         var output = new ByteArrayOutputStream();
         var out = new PrintStream(output, true, UTF_8);
         var terminal =
                 new Terminal(InputStream.nullInputStream(), out, out, Map.of(), Optional::empty, _ -> {}, () -> 80);
 
-        int exit = new Ctl(terminal).run(List.of("snapshot", "restore", backup.toString(), "--data-dir=" + data));
+        int exit = new Ctl(terminal).run(List.of(arguments));
 
         assertThat(exit).as("%s", output.toString(UTF_8)).isZero();
-        assertContents(data, "backup.txt");
     }
 
     private static void assertContents(Path data, String expected) throws Exception {

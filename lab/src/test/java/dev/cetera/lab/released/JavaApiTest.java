@@ -4,14 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.client.Client;
+import dev.cetera.testkit.Signatures;
 import java.lang.module.ModuleDescriptor.Exports;
 import java.lang.module.ModuleFinder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Programs written against the Java API of commit 441248d still compile and link. [Signatures] defines the rules.
+/// Programs written against the Java API of a released commit still compile and link. [Signatures] defines the rules.
 class JavaApiTest {
     private static final String BASELINE = "java-api.txt";
 
@@ -20,12 +22,13 @@ class JavaApiTest {
         Baselines.writeListing(BASELINE, listing());
     }
 
-    @Test
-    void theReleasedApiIsIntact() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {BASELINE, "6b7a59f8/java-api.txt"})
+    void theReleasedApiIsIntact(String baseline) throws Exception {
         var current = listing();
         Baselines.writeListing(BASELINE, current);
 
-        assertThat(Signatures.breaks(Baselines.read(BASELINE), current)).isEmpty();
+        assertThat(Signatures.breaks(Baselines.read(baseline), current)).isEmpty();
     }
 
     private static List<String> listing() throws Exception {

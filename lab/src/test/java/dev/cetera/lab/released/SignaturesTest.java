@@ -2,6 +2,7 @@ package dev.cetera.lab.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Signatures;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;

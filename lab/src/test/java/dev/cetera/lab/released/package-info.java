@@ -1,4 +1,5 @@
-/// Compatibility with the released commit 441248d: its Java API, its command lines and endpoints, and its files.
+/// Compatibility with the released commits: their Java API, command lines, endpoints and files. The baselines of
+/// 441248d are at the top of the resources, and those of 6b7a59f8 in the directory of that name.
 ///
 /// The baselines are resources of this package. Removing or changing one of their lines breaks a promise to users.
 /// Additions to the product pass without an edit. To pin an addition, copy its lines from the listing that the tests

@@ -1,4 +1,4 @@
-package dev.cetera.lab.released;
+package dev.cetera.testkit;
 
 import static java.lang.reflect.Modifier.ABSTRACT;
 import static java.lang.reflect.Modifier.FINAL;
@@ -11,11 +11,15 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.ProtocolMessageEnum;
+import java.io.IOException;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,6 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,7 +44,7 @@ import java.util.stream.Stream;
 /// Protobuf messages and enums are listed from their descriptors, which determine the accessors and builders, so the
 /// listing does not depend on the version of protoc. gRPC's `BlockingV2Stub` classes are omitted, because only recent
 /// generators emit them.
-final class Signatures {
+public final class Signatures {
     private static final String INDENT = "  ";
     private static final Pattern OWN_TYPE = Pattern.compile("dev\\.cetera\\.[\\w.$]*\\w");
     private static final Pattern GENERATED = Pattern.compile("dev\\.cetera\\.api\\.\\w+pb\\..*");
@@ -49,7 +54,7 @@ final class Signatures {
     private Signatures() {}
 
     /// Lists the roots, their nested types and, transitively, every `dev.cetera` type in their signatures.
-    static List<String> of(Collection<String> roots, ClassLoader loader) throws ReflectiveOperationException {
+    public static List<String> of(Collection<String> roots, ClassLoader loader) throws ReflectiveOperationException {
         var types = new TreeMap<String, Set<String>>();
         var seen = new HashSet<String>();
         var pending = new ArrayDeque<>(roots);
@@ -81,8 +86,20 @@ final class Signatures {
         return lines;
     }
 
+    /// Returns the breaks of `roots` against the baseline `java-api.txt` in the package of a test, and writes the
+    /// current listing to `target/released`.
+    public static List<String> breaksOf(Class<?> test, Class<?>... roots)
+            throws IOException, ReflectiveOperationException {
+        var current = of(Stream.of(roots).map(Class::getName).toList(), test.getClassLoader());
+        Files.write(Files.createDirectories(Path.of("target", "released")).resolve("java-api.txt"), current);
+        try (var in = Objects.requireNonNull(test.getResourceAsStream("java-api.txt"))) {
+            var baseline = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return breaks(baseline.lines().filter(line -> !line.startsWith("#")).toList(), current);
+        }
+    }
+
     /// Returns one message for each change that can break a program written against `released`.
-    static List<String> breaks(List<String> released, List<String> current) {
+    public static List<String> breaks(List<String> released, List<String> current) {
         var now = parse(current);
         var breaks = new ArrayList<String>();
         parse(released).forEach((type, before) -> {
