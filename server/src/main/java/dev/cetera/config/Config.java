@@ -460,84 +460,93 @@ public record Config(
 
     /// Converts flags that [FlagReader] has validated.
     static Config of(Flags flags) throws FatalConfigException {
-        var walDir = flags.text("wal-dir");
-        var tickAdvance = flags.bool("initial-election-tick-advance") ? TickAdvance.FAST_FORWARD : TickAdvance.WAIT;
+        var walDir = flags.get(MemberSetting.WAL_DIR);
+        var tickAdvance =
+                flags.get(MemberSetting.INITIAL_ELECTION_TICK_ADVANCE) ? TickAdvance.FAST_FORWARD : TickAdvance.WAIT;
         return new Config(
-                flags.text("name"),
-                flags.text("data-dir"),
+                flags.get(MemberSetting.NAME),
+                flags.get(MemberSetting.DATA_DIR),
                 walDir.isEmpty() ? null : walDir,
                 new Addresses(
-                        flags.urls("listen-peer-urls"),
-                        flags.urls("listen-client-urls"),
-                        flags.urls("listen-metrics-urls"),
-                        flags.urls("initial-advertise-peer-urls"),
-                        flags.urls("advertise-client-urls")),
-                new Bootstrap(flags.text("initial-cluster"), flags.text("initial-cluster-token")),
+                        flags.get(MemberSetting.LISTEN_PEER_URLS),
+                        flags.get(MemberSetting.LISTEN_CLIENT_URLS),
+                        flags.urls(MemberSetting.LISTEN_METRICS_URLS),
+                        flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS),
+                        flags.get(MemberSetting.ADVERTISE_CLIENT_URLS)),
+                new Bootstrap(flags.get(MemberSetting.INITIAL_CLUSTER), flags.get(MemberSetting.INITIAL_CLUSTER_TOKEN)),
                 clustering(flags),
                 new Raft(
-                        flags.number("heartbeat-interval"),
-                        flags.number("election-timeout"),
+                        flags.get(MemberSetting.HEARTBEAT_INTERVAL),
+                        flags.get(MemberSetting.ELECTION_TIMEOUT),
                         tickAdvance,
-                        flags.number("snapshot-count"),
-                        flags.number("max-snapshots"),
-                        flags.number("max-wals")),
+                        flags.get(MemberSetting.SNAPSHOT_COUNT),
+                        flags.get(MemberSetting.MAX_SNAPSHOTS),
+                        flags.get(MemberSetting.MAX_WALS)),
                 new Limits(
-                        flags.number("quota-backend-bytes"),
-                        Math.toIntExact(flags.number("max-txn-ops")),
-                        Math.toIntExact(flags.number("max-request-bytes"))),
+                        flags.get(MemberSetting.QUOTA_BACKEND_BYTES),
+                        Math.toIntExact(flags.get(MemberSetting.MAX_TXN_OPS)),
+                        Math.toIntExact(flags.get(MemberSetting.MAX_REQUEST_BYTES))),
                 new KeepAlive(
-                        flags.durationNanos("grpc-keepalive-min-time"),
-                        flags.durationNanos("grpc-keepalive-interval"),
-                        flags.durationNanos("grpc-keepalive-timeout")),
+                        flags.get(MemberSetting.GRPC_KEEPALIVE_MIN_TIME).toNanos(),
+                        flags.get(MemberSetting.GRPC_KEEPALIVE_INTERVAL).toNanos(),
+                        flags.get(MemberSetting.GRPC_KEEPALIVE_TIMEOUT).toNanos()),
                 new Logging(
-                        flags.bool("debug") ? Verbosity.DEBUG : Verbosity.INFO,
-                        flags.text("log-package-levels"),
-                        Output.valueOf(flags.text("log-output").toUpperCase(Locale.ROOT))),
-                flags.text("metrics").equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC,
+                        flags.get(MemberSetting.DEBUG) ? Verbosity.DEBUG : Verbosity.INFO,
+                        flags.get(MemberSetting.LOG_PACKAGE_LEVELS),
+                        Output.valueOf(flags.get(MemberSetting.LOG_OUTPUT).toUpperCase(Locale.ROOT))),
+                flags.get(MemberSetting.METRICS).equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC,
                 security(flags),
-                new Web(FlagValues.set(flags.text("cors")), FlagValues.set(flags.text("host-whitelist"))),
+                new Web(
+                        FlagValues.set(flags.get(MemberSetting.CORS)),
+                        FlagValues.set(flags.get(MemberSetting.HOST_WHITELIST))),
                 FlagReader.retention(flags),
-                flags.bool("online-defrag") ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
+                flags.get(MemberSetting.ONLINE_DEFRAG) ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
                 progressIntervalNanos(flags),
-                flags.bool("enable-pprof") || flags.bool("debug") ? Profiling.SERVED : Profiling.NONE,
+                flags.get(MemberSetting.ENABLE_PPROF) || flags.get(MemberSetting.DEBUG)
+                        ? Profiling.SERVED
+                        : Profiling.NONE,
                 Settings.of(flags));
     }
 
     /// As in etcd, 0 and negative values select the default.
     private static long progressIntervalNanos(Flags flags) {
-        long nanos = flags.durationNanos("watch-progress-notify-interval");
+        long nanos = flags.get(MemberSetting.WATCH_PROGRESS_NOTIFY_INTERVAL).toNanos();
         return nanos <= 0 ? DEFAULT_PROGRESS_NANOS : Math.max(nanos, MIN_PROGRESS_NANOS);
     }
 
     private static Security security(Flags flags) {
         return new Security(
-                tls(flags, "", "client-"),
-                tls(flags, "peer-", "peer-"),
-                flags.text("peer-cert-allowed-cn"),
-                flags.bool("peer-skip-client-san-verification") ? PeerAddress.ANY : PeerAddress.MUST_BE_NAMED,
-                FlagValues.list(flags.text("cipher-suites")),
-                flags.text("auth-token"),
-                flags.number("auth-token-ttl"));
+                tls(flags, TlsSide.CLIENT),
+                tls(flags, TlsSide.PEER),
+                flags.text(MemberSetting.PEER_CERT_ALLOWED_CN),
+                flags.get(MemberSetting.PEER_SKIP_CLIENT_SAN_VERIFICATION)
+                        ? PeerAddress.ANY
+                        : PeerAddress.MUST_BE_NAMED,
+                flags.get(MemberSetting.CIPHER_SUITES),
+                flags.get(MemberSetting.AUTH_TOKEN),
+                flags.get(MemberSetting.AUTH_TOKEN_TTL));
     }
 
-    private static Tls tls(Flags flags, String side, String revocationSide) {
+    private static Tls tls(Flags flags, TlsSide side) {
         return new Tls(
-                flags.text(side + "cert-file"),
-                flags.text(side + "key-file"),
-                flags.text(side + "ca-file"),
-                flags.text(side + "trusted-ca-file"),
-                flags.text(revocationSide + "crl-file"),
-                flags.bool(side + "client-cert-auth"),
-                flags.bool(side + "auto-tls"));
+                flags.get(side.certFile),
+                flags.get(side.keyFile),
+                flags.get(side.caFile),
+                flags.get(side.trustedCaFile),
+                flags.get(side.crlFile),
+                flags.get(side.clientCertAuth),
+                flags.get(side.autoTls));
     }
 
     private static Clustering clustering(Flags flags) {
         return new Clustering(
-                flags.text("initial-cluster-state").equals(FlagReader.EXISTING) ? Beginning.JOIN : Beginning.FOUND,
-                flags.bool("force-new-cluster") ? Restart.ALONE : Restart.AS_MEMBER,
-                flags.bool("strict-reconfig-check") ? Caution.STRICT : Caution.NONE,
-                flags.bool("pre-vote"),
-                Settings.of(flags).gate("InitialCorruptCheck"),
-                flags.durationNanos("corrupt-check-time"));
+                flags.get(MemberSetting.INITIAL_CLUSTER_STATE).equals(FlagReader.EXISTING)
+                        ? Beginning.JOIN
+                        : Beginning.FOUND,
+                flags.get(MemberSetting.FORCE_NEW_CLUSTER) ? Restart.ALONE : Restart.AS_MEMBER,
+                flags.get(MemberSetting.STRICT_RECONFIG_CHECK) ? Caution.STRICT : Caution.NONE,
+                flags.get(MemberSetting.PRE_VOTE),
+                FeatureGate.INITIAL_CORRUPT_CHECK.isOn(Settings.of(flags)),
+                flags.get(MemberSetting.CORRUPT_CHECK_TIME).toNanos());
     }
 }

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// URL advertises the host of the default route. A member with a non-default name and the default initial cluster forms
 /// a cluster of one. Stateless.
 final class DefaultHost {
-    private static final String ADVERTISE_PEER = "initial-advertise-peer-urls";
-    private static final String ADVERTISE_CLIENT = "advertise-client-urls";
     private static final String ANY = "0.0.0.0";
     /// An address outside the local networks. Connecting a datagram socket sends nothing; it only selects a route.
     private static final InetSocketAddress ROUTE_PROBE_ADDRESS =
@@ -25,29 +23,30 @@ final class DefaultHost {
     private DefaultHost() {}
 
     static void fillIn(Flags flags, List<Note> notes) {
-        var listenPeer = flags.urls("listen-peer-urls");
-        var listenClient = flags.urls("listen-client-urls");
-        boolean peer =
-                listensEverywhere(listenPeer) && isDefault(flags.urls(ADVERTISE_PEER), ServerFlags.DEFAULT_PEER_URL);
+        var listenPeer = flags.get(MemberSetting.LISTEN_PEER_URLS);
+        var listenClient = flags.get(MemberSetting.LISTEN_CLIENT_URLS);
+        boolean peer = listensEverywhere(listenPeer)
+                && isDefault(flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS), ServerFlags.DEFAULT_PEER_URL);
         boolean client = listensEverywhere(listenClient)
-                && isDefault(flags.urls(ADVERTISE_CLIENT), ServerFlags.DEFAULT_CLIENT_URL);
+                && isDefault(flags.get(MemberSetting.ADVERTISE_CLIENT_URLS), ServerFlags.DEFAULT_CLIENT_URL);
         var host = peer || client ? defaultRouteHost() : null;
         if (host != null) {
             var text = "advertising using detected default host " + GoStrconv.quote(host);
             notes.add(new Note(Weight.INFO, "etcdmain", text, Moment.STARTING));
             if (peer) {
-                flags.putDefault(ADVERTISE_PEER, at(host, listenPeer.getFirst()));
+                flags.putDefault(MemberSetting.INITIAL_ADVERTISE_PEER_URLS.name(), at(host, listenPeer.getFirst()));
             }
             if (client) {
-                flags.putDefault(ADVERTISE_CLIENT, at(host, listenClient.getFirst()));
+                flags.putDefault(MemberSetting.ADVERTISE_CLIENT_URLS.name(), at(host, listenClient.getFirst()));
             }
         }
-        var name = flags.text("name");
-        if (!name.equals("default") && flags.text("initial-cluster").equals(ServerFlags.DEFAULT_INITIAL_CLUSTER)) {
-            var itself = flags.urls(ADVERTISE_PEER).stream()
+        var name = flags.get(MemberSetting.NAME);
+        if (!name.equals("default")
+                && flags.get(MemberSetting.INITIAL_CLUSTER).equals(ServerFlags.DEFAULT_INITIAL_CLUSTER)) {
+            var itself = flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS).stream()
                     .map(url -> name + "=" + url)
                     .collect(Collectors.joining(","));
-            flags.putDefault("initial-cluster", itself);
+            flags.putDefault(MemberSetting.INITIAL_CLUSTER.name(), itself);
         }
     }
 

@@ -1,9 +1,5 @@
 package dev.cetera.config;
 
-import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.DURATION;
-import static dev.cetera.config.FlagSpec.Kind.LIST;
-import static dev.cetera.config.FlagSpec.Kind.STRING;
 import static dev.cetera.config.FlagSpec.Support.SETTING;
 import static dev.cetera.config.FlagSpec.flag;
 
@@ -16,33 +12,42 @@ final class DiscoveryFlags {
     static List<FlagSpec> discovery() {
         return List.of(
                 flag(
-                        "discovery-endpoints",
-                        LIST,
+                        MemberSetting.DISCOVERY_ENDPOINTS,
                         "",
                         SETTING,
                         "Comma-separated endpoints of the v3 discovery service."),
-                flag("discovery-token", STRING, "", SETTING, "Token of this cluster in the v3 discovery service."),
-                flag("discovery-srv-name", STRING, "", SETTING, "Suffix of the SRV service name for --discovery-srv."),
-                flag("discovery-dial-timeout", DURATION, "2s", SETTING, "Dial timeout of the discovery client."),
-                flag("discovery-request-timeout", DURATION, "5s", SETTING, "Request timeout of the discovery client."),
-                flag("discovery-keepalive-time", DURATION, "2s", SETTING, "Ping interval of the discovery client."),
-                flag("discovery-keepalive-timeout", DURATION, "6s", SETTING, "Ping timeout of the discovery client."),
+                flag(MemberSetting.DISCOVERY_TOKEN, "", SETTING, "Token of this cluster in the v3 discovery service."),
                 flag(
-                        "discovery-insecure-transport",
-                        BOOL,
+                        MemberSetting.DISCOVERY_SRV_NAME,
+                        "",
+                        SETTING,
+                        "Suffix of the SRV service name for --discovery-srv."),
+                flag(MemberSetting.DISCOVERY_DIAL_TIMEOUT, "2s", SETTING, "Dial timeout of the discovery client."),
+                flag(
+                        MemberSetting.DISCOVERY_REQUEST_TIMEOUT,
+                        "5s",
+                        SETTING,
+                        "Request timeout of the discovery client."),
+                flag(MemberSetting.DISCOVERY_KEEPALIVE_TIME, "2s", SETTING, "Ping interval of the discovery client."),
+                flag(MemberSetting.DISCOVERY_KEEPALIVE_TIMEOUT, "6s", SETTING, "Ping timeout of the discovery client."),
+                flag(
+                        MemberSetting.DISCOVERY_INSECURE_TRANSPORT,
                         "true",
                         SETTING,
                         "Connect to the discovery service without TLS."),
                 flag(
-                        "discovery-insecure-skip-tls-verify",
-                        BOOL,
+                        MemberSetting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY,
                         "false",
                         SETTING,
                         "Do not verify the discovery service's certificate."),
-                flag("discovery-cert", STRING, "", SETTING, "Path to the certificate of the discovery client."),
-                flag("discovery-key", STRING, "", SETTING, "Path to the private key of the discovery client."),
-                flag("discovery-cacert", STRING, "", SETTING, "Path to the CA certificates of the discovery service."),
-                flag("discovery-user", STRING, "", SETTING, "User name for the discovery service."),
-                flag("discovery-password", STRING, "", SETTING, "Password for the discovery service."));
+                flag(MemberSetting.DISCOVERY_CERT, "", SETTING, "Path to the certificate of the discovery client."),
+                flag(MemberSetting.DISCOVERY_KEY, "", SETTING, "Path to the private key of the discovery client."),
+                flag(
+                        MemberSetting.DISCOVERY_CACERT,
+                        "",
+                        SETTING,
+                        "Path to the CA certificates of the discovery service."),
+                flag(MemberSetting.DISCOVERY_USER, "", SETTING, "User name for the discovery service."),
+                flag(MemberSetting.DISCOVERY_PASSWORD, "", SETTING, "Password for the discovery service."));
     }
 }

@@ -9,74 +9,74 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A feature gate of etcd 3.6 or 3.7, or Cetera's own. Immutable.
-///
-/// @param beta    whether the gate is in beta and on by default, rather than in alpha and off
-/// @param oldFlag the boolean flag that the gate replaces
-/// @param serving [Support#IGNORED] if the gate tunes something that Cetera does not have
-record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support serving, String help) {
+/// The feature gates of etcd 3.6 and 3.7, and Cetera's own. Immutable.
+public enum FeatureGate {
+    INITIAL_CORRUPT_CHECK(
+            "InitialCorruptCheck",
+            "initial-corrupt-check",
+            "Compare this member's KV hash with its peers' before serving clients."),
+    COMPACT_HASH_CHECK(
+            "CompactHashCheck", "compact-hash-check-enabled", "Let the leader compare the members' compaction hashes."),
+    LEASE_CHECKPOINT(
+            "LeaseCheckpoint",
+            "enable-lease-checkpoint",
+            "Replicate the remaining TTL of leases, so that a new leader does not reset it."),
+    LEASE_CHECKPOINT_PERSIST(
+            "LeaseCheckpointPersist",
+            "enable-lease-checkpoint-persist",
+            "Store lease checkpoints in the backend. Requires LeaseCheckpoint."),
+    STOP_GRPC_SERVICE_ON_DEFRAG(
+            "StopGRPCServiceOnDefrag",
+            "stop-grpc-service-on-defrag",
+            "Report NOT_SERVING to gRPC health checks during defragmentation."),
+    DIVERGENCE_CHECK(
+            "DivergenceCheck",
+            true,
+            null,
+            Support.SETTING,
+            "Stop serving clients if this member's revisions differ from those of the majority."),
+    SET_MEMBER_LOCAL_ADDR(
+            "SetMemberLocalAddr", false, null, Support.SETTING, "Connect to peers from the advertised peer address."),
+    TXN_MODE_WRITE_WITH_SHARED_BUFFER(
+            "TxnModeWriteWithSharedBuffer",
+            true,
+            "experimental-txn-mode-write-with-shared-buffer",
+            Support.IGNORED,
+            "Share etcd's read buffer with write transactions."),
+    FAST_LEASE_KEEP_ALIVE(
+            "FastLeaseKeepAlive", true, null, Support.IGNORED, "Renew a known lease without waiting for apply."),
+    PRIORITY_REQUEST(
+            "PriorityRequest", false, null, Support.IGNORED, "Admit lease revocations for longer under overload.");
+
     static final String FLAG = "feature-gates";
     private static final String ALL_ALPHA = "AllAlpha";
     private static final String ALL_BETA = "AllBeta";
-    /// Earlier versions accepted this gate together with its old flag; either one turns it on.
-    private static final String TOLERATED = "InitialCorruptCheck";
 
-    static final List<FeatureGate> ALL = List.of(
-            alpha(
-                    TOLERATED,
-                    "initial-corrupt-check",
-                    "Compare this member's KV hash with its peers' before serving clients."),
-            alpha(
-                    "CompactHashCheck",
-                    "compact-hash-check-enabled",
-                    "Let the leader compare the members' compaction hashes."),
-            alpha(
-                    "LeaseCheckpoint",
-                    "enable-lease-checkpoint",
-                    "Replicate the remaining TTL of leases, so that a new leader does not reset it."),
-            alpha(
-                    "LeaseCheckpointPersist",
-                    "enable-lease-checkpoint-persist",
-                    "Store lease checkpoints in the backend. Requires LeaseCheckpoint."),
-            alpha(
-                    "StopGRPCServiceOnDefrag",
-                    "stop-grpc-service-on-defrag",
-                    "Report NOT_SERVING to gRPC health checks during defragmentation."),
-            new FeatureGate(
-                    "DivergenceCheck",
-                    true,
-                    null,
-                    Support.SETTING,
-                    "Stop serving clients if this member's revisions differ from those of the majority."),
-            new FeatureGate(
-                    "SetMemberLocalAddr",
-                    false,
-                    null,
-                    Support.SETTING,
-                    "Connect to peers from the advertised peer address."),
-            new FeatureGate(
-                    "TxnModeWriteWithSharedBuffer",
-                    true,
-                    "experimental-txn-mode-write-with-shared-buffer",
-                    Support.IGNORED,
-                    "Share etcd's read buffer with write transactions."),
-            new FeatureGate(
-                    "FastLeaseKeepAlive",
-                    true,
-                    null,
-                    Support.IGNORED,
-                    "Renew a known lease without waiting for apply."),
-            new FeatureGate(
-                    "PriorityRequest",
-                    false,
-                    null,
-                    Support.IGNORED,
-                    "Admit lease revocations for longer under overload."));
+    /// The name in `--feature-gates`.
+    final String gateName;
+    /// Whether the gate is in beta and on by default, rather than in alpha and off.
+    final boolean beta;
+    /// The boolean flag that the gate replaces.
+    private final @Nullable String oldFlag;
+    /// [Support#IGNORED] if the gate tunes something that Cetera does not have.
+    final Support serving;
 
-    private static FeatureGate alpha(String name, String oldFlag, String help) {
-        return new FeatureGate(name, false, "experimental-" + oldFlag, Support.SETTING, help);
+    final String help;
+
+    /// Creates an alpha gate that replaces a flag with the prefix `experimental-`.
+    FeatureGate(String gateName, String oldFlag, String help) {
+        this(gateName, false, "experimental-" + oldFlag, Support.SETTING, help);
+    }
+
+    FeatureGate(String gateName, boolean beta, @Nullable String oldFlag, Support serving, String help) {
+        this.gateName = gateName;
+        this.beta = beta;
+        this.oldFlag = oldFlag;
+        this.serving = serving;
+        this.help = help;
     }
 
     /// Returns the specs of `--feature-gates` and of the flags that gates replace.
@@ -88,14 +88,14 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
                 "",
                 Support.SETTING,
                 "Comma-separated feature gates, each as Name=true or Name=false."));
-        for (var gate : ALL) {
+        for (var gate : values()) {
             if (gate.oldFlag != null) {
                 flags.add(FlagSpec.flag(
                         gate.oldFlag,
                         Kind.BOOL,
                         String.valueOf(gate.beta),
                         Support.SETTING,
-                        "Old name of the feature gate " + gate.name + "."));
+                        "Old name of the feature gate " + gate.gateName + "."));
             }
         }
         return flags;
@@ -103,8 +103,8 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
 
     /// Returns the gate of this name, or throws [IllegalArgumentException].
     static FeatureGate named(String name) {
-        return ALL.stream()
-                .filter(gate -> gate.name.equals(name))
+        return Stream.of(values())
+                .filter(gate -> gate.gateName.equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unrecognized feature gate: " + name));
     }
@@ -130,7 +130,7 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
             }
             if (!name.equals(ALL_ALPHA)
                     && !name.equals(ALL_BETA)
-                    && ALL.stream().noneMatch(gate -> gate.name.equals(name))) {
+                    && Stream.of(values()).noneMatch(gate -> gate.gateName.equals(name))) {
                 throw new BadLiteral("unrecognized feature gate: " + name);
             }
         }
@@ -140,14 +140,15 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
     /// Rejects conflicting gates and flags, and adds a warning for each ignored gate.
     static void check(Flags flags, List<Note> notes) throws ConflictException {
         var settings = Settings.of(flags);
-        for (var gate : ALL) {
-            var value = settings.gates().get(gate.name);
+        for (var gate : values()) {
+            var value = settings.gates().get(gate.gateName);
+            // Earlier versions accepted InitialCorruptCheck together with its old flag; either one turns it on.
             if (value != null
                     && gate.oldFlag != null
                     && flags.isSet(gate.oldFlag)
                     && !value.equals(flags.bool(gate.oldFlag))
-                    && !gate.name.equals(TOLERATED)) {
-                var pair = "--" + FLAG + "=" + gate.name + "=" + value;
+                    && gate != INITIAL_CORRUPT_CHECK) {
+                var pair = "--" + FLAG + "=" + gate.gateName + "=" + value;
                 throw new ConflictException(
                         "cannot specify both flags: --" + gate.oldFlag + "=" + flags.bool(gate.oldFlag) + " and " + pair
                                 + " at the same time, please just use " + pair,
@@ -157,24 +158,25 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
                 notes.add(new Note(
                         Note.Weight.WARNING,
                         "etcdmain",
-                        "the feature gate " + gate.name + " has no effect in this version, ignoring it"));
+                        "the feature gate " + gate.gateName + " has no effect in this version, ignoring it"));
             }
         }
-        if (settings.gate("LeaseCheckpointPersist") && !settings.gate("LeaseCheckpoint")) {
+        if (LEASE_CHECKPOINT_PERSIST.isOn(settings) && !LEASE_CHECKPOINT.isOn(settings)) {
             throw new ConflictException(
                     "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
                     null);
         }
     }
 
-    boolean isOn(Settings settings) {
+    /// Returns whether the gate is enabled, by `--feature-gates`, its old flag or its default.
+    public boolean isOn(Settings settings) {
         var gates = settings.gates();
         if (oldFlag != null
                 && settings.isSet(oldFlag)
-                && (settings.bool(oldFlag) != beta || !gates.containsKey(name))) {
+                && (settings.bool(oldFlag) != beta || !gates.containsKey(gateName))) {
             return settings.bool(oldFlag);
         }
-        var value = gates.get(gates.containsKey(name) ? name : beta ? ALL_BETA : ALL_ALPHA);
+        var value = gates.get(gates.containsKey(gateName) ? gateName : beta ? ALL_BETA : ALL_ALPHA);
         return value instanceof Boolean on ? on : beta;
     }
 }

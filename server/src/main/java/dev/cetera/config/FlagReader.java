@@ -89,20 +89,21 @@ final class FlagReader {
         if (!flags.rest().isEmpty()) {
             throw conflict("'" + flags.rest().getFirst() + "' is not a valid flag");
         }
-        if (flags.bool("version")) {
+        if (flags.get(MemberSetting.VERSION)) {
             throw new VersionRequested(requestedRelease(environment));
         }
-        var file = flags.text("config-file");
+        var file = flags.get(MemberSetting.CONFIG_FILE);
         if (file.isEmpty() && isInvokedAsEtcd(environment)) {
-            file = environment.getOrDefault(flags.spec("config-file").variable(), "");
+            file = environment.getOrDefault(
+                    flags.spec(MemberSetting.CONFIG_FILE.name()).variable(), "");
         }
         if (file.isEmpty()) {
             readEnvironment(environment);
         } else {
             readFile(file);
         }
-        if (isInvokedAsEtcd(environment) && !flags.isSet("initial-cluster-release")) {
-            flags.putDefault("initial-cluster-release", "latest");
+        if (isInvokedAsEtcd(environment) && !flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)) {
+            flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), "latest");
         }
         OldNames.resolve(flags, notes);
         FeatureGate.check(flags, notes);
@@ -111,13 +112,13 @@ final class FlagReader {
         rejectUnsupported();
         noteIgnored();
 
-        if (flags.text("data-dir").isEmpty()) {
+        if (flags.get(MemberSetting.DATA_DIR).isEmpty()) {
             var dataDir = dataDir();
             var text = "no data-dir provided, using default data-dir ./" + dataDir;
             notes.add(new Note(Weight.WARNING, "etcdmain", text, Moment.STARTING));
-            flags.putDefault("data-dir", dataDir);
+            flags.putDefault(MemberSetting.DATA_DIR.name(), dataDir);
         }
-        checkLogOutput(flags.text("log-output"));
+        checkLogOutput(flags.get(MemberSetting.LOG_OUTPUT));
         var _ = retention(flags);
         if (!retentionWithoutMode(flags).equals(Retention.ALL)) {
             notes.add(
@@ -134,7 +135,7 @@ final class FlagReader {
     /// Returns the release set by the argument or its environment variable. An invalid variable is ignored, because
     /// `--version` must succeed in any environment.
     private String requestedRelease(Map<String, String> environment) {
-        var spec = flags.spec("initial-cluster-release");
+        var spec = flags.spec(MemberSetting.INITIAL_CLUSTER_RELEASE.name());
         var name = flags.isSet(spec.name()) ? flags.text(spec.name()) : environment.getOrDefault(spec.variable(), "");
         var fallback = isInvokedAsEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
         return Objects.requireNonNullElse(Releases.named(name), fallback).text();
@@ -161,7 +162,7 @@ final class FlagReader {
         notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
         flags = new Flags(ServerFlags.all());
         // The mode has a default on the command line, but not in a file.
-        flags.putDefault("auto-compaction-mode", "");
+        flags.putDefault(MemberSetting.AUTO_COMPACTION_MODE.name(), "");
         try {
             var text = YamlDocument.decode(Files.readAllBytes(Path.of(path)));
             if (ConfigFile.isEnvironmentFile(text)) {
@@ -207,7 +208,7 @@ final class FlagReader {
             }
             var value = environment.getOrDefault(variable, "");
             // Container images often set ETCD_VERSION to the version that they downloaded.
-            if (value.isEmpty() || spec.name().equals("version")) {
+            if (value.isEmpty() || spec.name().equals(MemberSetting.VERSION.name())) {
                 continue;
             }
             used.add(variable);
@@ -218,7 +219,7 @@ final class FlagReader {
                         "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(bad));
             }
             note(Weight.INFO, "recognized and used environment variable " + assignment(variable, value));
-            if (spec.name().equals("config-file")) {
+            if (spec.name().equals(MemberSetting.CONFIG_FILE.name())) {
                 note(Weight.WARNING, variable + " is ignored, use --config-file to load a configuration file");
             }
         }
@@ -235,9 +236,9 @@ final class FlagReader {
             }
         });
         try {
-            var _ = flags.text("listen-metrics-urls").isEmpty()
+            var _ = flags.get(MemberSetting.LISTEN_METRICS_URLS).isEmpty()
                     ? List.of()
-                    : Url.list(flags.text("listen-metrics-urls"));
+                    : Url.list(flags.get(MemberSetting.LISTEN_METRICS_URLS));
         } catch (BadLiteral bad) {
             throw new FatalConfigException("unexpected error setting up listen-metrics-urls: " + message(bad));
         }
@@ -261,59 +262,66 @@ final class FlagReader {
     // Validation, in etcd's order
 
     private void checkEtcdRules() throws ConflictException, FatalConfigException {
-        for (var name :
-                List.of("listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls")) {
-            for (var url : flags.urls(name)) {
+        for (var setting : List.<Setting<?>>of(
+                MemberSetting.LISTEN_PEER_URLS,
+                MemberSetting.LISTEN_CLIENT_URLS,
+                MemberSetting.LISTEN_CLIENT_HTTP_URLS,
+                MemberSetting.LISTEN_METRICS_URLS)) {
+            for (var url : flags.urls(setting)) {
                 if (!url.isSocketFile() && !url.host().equals("localhost") && !isAddressLiteral(url.host())) {
                     throw conflict("expected IP in URL for binding (" + url + ")");
                 }
             }
         }
-        for (var name : List.of("initial-advertise-peer-urls", "advertise-client-urls")) {
-            for (var url : flags.urls(name)) {
+        for (var setting : List.of(MemberSetting.INITIAL_ADVERTISE_PEER_URLS, MemberSetting.ADVERTISE_CLIENT_URLS)) {
+            for (var url : flags.urls(setting)) {
                 if (url.host().isEmpty() && !url.isSocketFile()) {
-                    var shown = name.replace("initial-", ""); // matches etcd's message
-                    var text = shown + " \"" + Url.join(flags.urls(name)) + "\" is deprecated (unexpected empty host ("
-                            + url + "))";
+                    var shown = setting.name().replace("initial-", ""); // matches etcd's message
+                    var text = shown + " \"" + Url.join(flags.urls(setting))
+                            + "\" is deprecated (unexpected empty host (" + url + "))";
                     notes.add(new Note(Weight.WARNING, "embed", text));
                 }
             }
         }
-        boolean discovery = !flags.text("discovery").isEmpty();
-        boolean srv = !flags.text("discovery-srv").isEmpty();
-        var state = flags.text("initial-cluster-state");
+        boolean discovery = !flags.get(MemberSetting.DISCOVERY).isEmpty();
+        boolean srv = !flags.get(MemberSetting.DISCOVERY_SRV).isEmpty();
+        var state = flags.get(MemberSetting.INITIAL_CLUSTER_STATE);
         if (!List.of(NEW, EXISTING).contains(state)) {
             throw conflict("unexpected clusterState " + GoStrconv.quote(state));
         }
-        boolean given =
-                flags.isSet("initial-cluster") && !flags.text("initial-cluster").isEmpty();
+        boolean given = flags.isSet(MemberSetting.INITIAL_CLUSTER)
+                && !flags.get(MemberSetting.INITIAL_CLUSTER).isEmpty();
         if ((discovery && srv) || ((discovery || srv) && given)) {
             throw conflict("multiple discovery or bootstrap flags are set. "
                     + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
         }
         checkV3Discovery(discovery || srv || given);
-        checkTiming(flags.number("heartbeat-interval"), flags.number("election-timeout"));
-        boolean mayBeProxy = flags.isChanged("proxy") || (discovery && !flags.isChanged("discovery-fallback"));
-        if (!fromFile && !mayBeProxy && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")) {
+        checkTiming(flags.get(MemberSetting.HEARTBEAT_INTERVAL), flags.get(MemberSetting.ELECTION_TIMEOUT));
+        boolean mayBeProxy = flags.isChanged(MemberSetting.PROXY)
+                || (discovery && !flags.isChanged(MemberSetting.DISCOVERY_FALLBACK));
+        if (!fromFile
+                && !mayBeProxy
+                && flags.isSet(MemberSetting.LISTEN_CLIENT_URLS)
+                && !flags.isSet(MemberSetting.ADVERTISE_CLIENT_URLS)) {
             throw new ConflictException(
                     "--advertise-client-urls is required when --listen-client-urls is set explicitly",
                     "When listening on specific address(es), this etcd process must advertise accessible url(s) "
                             + "to each connected client.");
         }
         checkMode();
-        if (flags.durationNanos("compact-hash-check-time") <= 0) {
-            throw conflict("--" + OldNames.given(flags, "compact-hash-check-time") + " must be >0 (set to "
-                    + flags.text("compact-hash-check-time") + ")");
+        if (!flags.get(MemberSetting.COMPACT_HASH_CHECK_TIME).isPositive()) {
+            throw conflict("--" + OldNames.given(flags, MemberSetting.COMPACT_HASH_CHECK_TIME.name())
+                    + " must be >0 (set to " + flags.text(MemberSetting.COMPACT_HASH_CHECK_TIME) + ")");
         }
     }
 
     private void checkV3Discovery(boolean otherBootstrap) throws ConflictException {
-        boolean endpoints = flags.isChanged("discovery-endpoints");
+        boolean endpoints = flags.isChanged(MemberSetting.DISCOVERY_ENDPOINTS);
         if (endpoints && otherBootstrap) {
             throw conflict("multiple discovery or bootstrap flags are set. Choose one of "
                     + "\"initial-cluster\", \"discovery\", \"discovery-endpoints\" or \"discovery-srv\"");
         }
-        if (endpoints != flags.isChanged("discovery-token")) {
+        if (endpoints != flags.isChanged(MemberSetting.DISCOVERY_TOKEN)) {
             throw conflict("both --discovery-token and --discovery-endpoints must be set");
         }
     }
@@ -339,9 +347,11 @@ final class FlagReader {
 
     private void checkLogging() throws ConflictException {
         // With zap, etcd 3.4 also accepts files and lists under the old flag name.
-        if (flags.text("logger").equals("zap") && flags.isChanged("log-output") && !flags.isChanged("log-outputs")) {
-            flags.put("log-outputs", flags.text("log-output"));
-            flags.put("log-output", "default");
+        if (flags.get(MemberSetting.LOGGER).equals("zap")
+                && flags.isChanged(MemberSetting.LOG_OUTPUT)
+                && !flags.isChanged(MemberSetting.LOG_OUTPUTS)) {
+            flags.put(MemberSetting.LOG_OUTPUTS.name(), flags.get(MemberSetting.LOG_OUTPUT));
+            flags.put(MemberSetting.LOG_OUTPUT.name(), "default");
         }
         try {
             var _ = LogOptions.of(Settings.of(flags));
@@ -361,7 +371,7 @@ final class FlagReader {
     }
 
     private void checkMode() throws ConflictException {
-        var mode = flags.text("auto-compaction-mode");
+        var mode = flags.get(MemberSetting.AUTO_COMPACTION_MODE);
         if (!List.of("", PERIODIC, REVISION).contains(mode)) {
             throw conflict("unknown auto-compaction-mode " + GoStrconv.quote(mode));
         }
@@ -371,8 +381,8 @@ final class FlagReader {
     /// revision mode. A configuration file can leave the mode empty: a duration is then a period, and for a plain
     /// number see [#retentionWithoutMode].
     static Retention retention(Flags flags) throws FatalConfigException {
-        var mode = flags.text("auto-compaction-mode");
-        var text = flags.text("auto-compaction-retention");
+        var mode = flags.get(MemberSetting.AUTO_COMPACTION_MODE);
+        var text = flags.get(MemberSetting.AUTO_COMPACTION_RETENTION);
         var number = FlagValues.decimal(text);
         long value;
         if (text.isEmpty() || (number.isPresent() && number.getAsLong() >= 0)) {
@@ -404,8 +414,9 @@ final class FlagReader {
     /// Returns the retention that etcd 3.6 and later use for a plain number without a mode. Earlier releases ignore
     /// that number.
     static Retention retentionWithoutMode(Flags flags) {
-        long hours = FlagValues.decimal(flags.text("auto-compaction-retention")).orElse(0);
-        return hours > 0 && flags.text("auto-compaction-mode").isEmpty()
+        long hours = FlagValues.decimal(flags.get(MemberSetting.AUTO_COMPACTION_RETENTION))
+                .orElse(0);
+        return hours > 0 && flags.get(MemberSetting.AUTO_COMPACTION_MODE).isEmpty()
                 ? new Retention.Period(TimeUnit.HOURS.toNanos(Math.min(hours, MAX_HOURS)))
                 : Retention.ALL;
     }
@@ -418,23 +429,23 @@ final class FlagReader {
                         + GoStrconv.quote(spec.fallback()));
             }
         }
-        var name = "corrupt-check-time";
-        if (flags.durationNanos(name) < 0) {
-            throw new FatalConfigException("--" + OldNames.given(flags, name) + "=" + flags.text(name)
+        var interval = MemberSetting.CORRUPT_CHECK_TIME;
+        if (flags.get(interval).isNegative()) {
+            throw new FatalConfigException("--" + OldNames.given(flags, interval.name()) + "=" + flags.text(interval)
                     + " is negative, expected 0s (never) or more");
         }
-        for (var tuning : List.of(
-                "backend-batch-interval",
-                "backend-batch-limit",
-                "compaction-batch-limit",
-                "compaction-sleep-interval")) {
+        for (var tuning : List.<Setting<?>>of(
+                MemberSetting.BACKEND_BATCH_INTERVAL,
+                MemberSetting.BACKEND_BATCH_LIMIT,
+                MemberSetting.COMPACTION_BATCH_LIMIT,
+                MemberSetting.COMPACTION_SLEEP_INTERVAL)) {
             if (flags.text(tuning).matches("-.*[1-9].*")) {
-                throw new FatalConfigException("--" + OldNames.given(flags, tuning) + "=" + flags.text(tuning)
+                throw new FatalConfigException("--" + OldNames.given(flags, tuning.name()) + "=" + flags.text(tuning)
                         + " is negative, expected 0 (the default) or more");
             }
         }
-        checkAtMost("max-txn-ops", Integer.MAX_VALUE);
-        checkAtMost("max-request-bytes", MAX_REQUEST_BYTES);
+        checkAtMost(MemberSetting.MAX_TXN_OPS, Integer.MAX_VALUE);
+        checkAtMost(MemberSetting.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES);
     }
 
     private void noteIgnored() {
@@ -447,14 +458,14 @@ final class FlagReader {
     }
 
     private String dataDir() {
-        var given = flags.text("data-dir");
-        return given.isEmpty() ? flags.text("name") + ".etcd" : given;
+        var given = flags.get(MemberSetting.DATA_DIR);
+        return given.isEmpty() ? flags.get(MemberSetting.NAME) + ".etcd" : given;
     }
 
-    private void checkAtMost(String name, long max) throws FatalConfigException {
-        if (Long.compareUnsigned(flags.number(name), max) > 0) {
+    private void checkAtMost(Setting<Long> setting, long max) throws FatalConfigException {
+        if (Long.compareUnsigned(flags.get(setting), max) > 0) {
             throw new FatalConfigException(
-                    "--" + name + "=" + flags.text(name) + " is too large, expected at most " + max);
+                    "--" + setting.name() + "=" + flags.text(setting) + " is too large, expected at most " + max);
         }
     }
 

@@ -131,10 +131,18 @@ final class Flags {
         return set.contains(name);
     }
 
+    boolean isSet(Setting<?> setting) {
+        return isSet(setting.name());
+    }
+
     /// Returns whether the flag is set to a non-default value.
     boolean isChanged(String name) {
         var spec = spec(name);
         return isSet(name) && !spec.same(text(name), spec.fallback());
+    }
+
+    boolean isChanged(Setting<?> setting) {
+        return isChanged(setting.name());
     }
 
     /// Returns the arguments after the flags.
@@ -152,6 +160,21 @@ final class Flags {
 
     // Typed accessors; the values are already validated
 
+    <T> T get(Setting<T> setting) {
+        var spec = spec(setting.name());
+        try {
+            // A configuration file can set a choice that only a later check rejects.
+            return setting.cast(spec.kind() == FlagSpec.Kind.CHOICE ? text(setting) : spec.parse(text(setting)));
+        } catch (BadLiteral unchecked) {
+            throw new IllegalStateException(unchecked);
+        }
+    }
+
+    /// Returns the value as it was given.
+    String text(Setting<?> setting) {
+        return text(setting.name());
+    }
+
     String text(String name) {
         var value = values.get(name);
         if (value == null) {
@@ -168,16 +191,6 @@ final class Flags {
         }
     }
 
-    long number(String name) {
-        try {
-            return spec(name).kind() == FlagSpec.Kind.INT64
-                    ? FlagValues.signed(text(name))
-                    : FlagValues.unsigned(text(name));
-        } catch (BadLiteral unchecked) {
-            throw new IllegalStateException(unchecked);
-        }
-    }
-
     long durationNanos(String name) {
         try {
             return FlagValues.durationNanos(text(name));
@@ -186,9 +199,10 @@ final class Flags {
         }
     }
 
-    List<Url> urls(String name) {
+    /// Parses the value as URLs, even if the flag is a string, as `--listen-metrics-urls` is.
+    List<Url> urls(Setting<?> setting) {
         try {
-            return text(name).isEmpty() ? List.of() : Url.list(text(name));
+            return text(setting).isEmpty() ? List.of() : Url.list(text(setting));
         } catch (BadLiteral unchecked) {
             throw new IllegalStateException(unchecked);
         }

@@ -59,7 +59,7 @@ public record LogOptions(
     ///
     /// @throws IllegalArgumentException with etcd's message, if they are invalid
     public static LogOptions of(Settings settings) {
-        var outputs = settings.list("log-outputs").stream()
+        var outputs = settings.get(MemberSetting.LOG_OUTPUTS).stream()
                 .filter(name -> !name.isEmpty())
                 .distinct()
                 .toList();
@@ -67,34 +67,34 @@ public record LogOptions(
             throw new IllegalArgumentException("multi logoutput for \"default\" is not supported yet");
         }
         Rotation rotation = null;
-        if (settings.bool("enable-log-rotation")) {
+        if (settings.get(MemberSetting.ENABLE_LOG_ROTATION)) {
             var names = List.of(DEFAULT, STDERR, STDOUT, JOURNAL);
             if (outputs.stream().filter(name -> !names.contains(name)).count() != 1) {
                 throw new IllegalArgumentException(
                         "--log-outputs requires a single file path when --log-rotate-config-json is defined");
             }
-            rotation = rotation(settings.text("log-rotation-config-json"));
+            rotation = rotation(settings.get(MemberSetting.LOG_ROTATION_CONFIG_JSON));
         }
         return new LogOptions(
                 format(settings),
-                level(settings.text("log-level")),
+                level(settings.get(MemberSetting.LOG_LEVEL)),
                 outputs.contains(DEFAULT) ? List.of() : outputs,
                 rotation);
     }
 
     private static Format format(Settings settings) {
-        var name = settings.text("log-format");
+        var name = settings.get(MemberSetting.LOG_FORMAT);
         var structured = switch (name) {
             case "json", "" -> Format.JSON;
             case "console" -> Format.CONSOLE;
             default ->
                 throw new IllegalArgumentException("unknown log format: " + name + ", supported values json, console");
         };
-        var logger = settings.text("logger");
+        var logger = settings.get(MemberSetting.LOGGER);
         return switch (logger) {
             case "zap" -> structured;
             case "capnslog" -> Format.TEXT;
-            case "" -> settings.isSet("log-format") ? structured : Format.BY_RELEASE;
+            case "" -> settings.isSet(MemberSetting.LOG_FORMAT) ? structured : Format.BY_RELEASE;
             default -> throw new IllegalArgumentException("unknown logger option " + GoStrconv.quote(logger));
         };
     }

@@ -1,9 +1,7 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.DURATION;
 import static dev.cetera.config.FlagSpec.Kind.INT64;
-import static dev.cetera.config.FlagSpec.Kind.LIST;
 import static dev.cetera.config.FlagSpec.Kind.STRING;
 import static dev.cetera.config.FlagSpec.Support.IGNORED;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
@@ -19,58 +17,49 @@ final class MonitoringFlags {
     static List<FlagSpec> logging() {
         return List.of(
                 flag(
-                        "debug",
-                        BOOL,
+                        MemberSetting.DEBUG,
                         "false",
                         SERVED,
                         "Enable debug logging, and profiling under /debug/pprof/ on the client URLs."),
                 flag(
-                        "log-package-levels",
-                        STRING,
+                        MemberSetting.LOG_PACKAGE_LEVELS,
                         "",
                         SERVED,
                         "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG."),
                 flag(
-                        "log-output",
-                        STRING,
+                        MemberSetting.LOG_OUTPUT,
                         "default",
                         SERVED,
                         "Log destination: 'stdout', 'stderr' or 'default' (the journal under systemd, otherwise stderr)."),
                 flag(
-                        "logger",
-                        STRING,
+                        MemberSetting.LOGGER,
                         "",
                         SETTING,
                         "'zap' for structured logs or 'capnslog' for text; empty selects zap from release 3.5."),
-                flag("log-format", STRING, "json", SETTING, "Format of structured logs: 'json' or 'console'."),
+                flag(MemberSetting.LOG_FORMAT, "json", SETTING, "Format of structured logs: 'json' or 'console'."),
                 flag(
-                        "log-level",
-                        STRING,
+                        MemberSetting.LOG_LEVEL,
                         "info",
                         SETTING,
                         "Lowest level that is logged: debug, info, warn, error, panic or fatal."),
                 flag(
-                        "log-outputs",
-                        LIST,
+                        MemberSetting.LOG_OUTPUTS,
                         "default",
                         SETTING,
                         "Comma-separated log destinations: 'default', 'stderr', 'stdout', 'systemd/journal' or files."),
-                flag("enable-log-rotation", BOOL, "false", SETTING, "Rotate the one file in --log-outputs."),
+                flag(MemberSetting.ENABLE_LOG_ROTATION, "false", SETTING, "Rotate the one file in --log-outputs."),
                 flag(
-                        "log-rotation-config-json",
-                        STRING,
+                        MemberSetting.LOG_ROTATION_CONFIG_JSON,
                         "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
                         SETTING,
                         "Log rotation: file size in MiB, and the days and number of old files to retain (0 retains all)."),
                 flag(
-                        "warning-apply-duration",
-                        DURATION,
+                        MemberSetting.WARNING_APPLY_DURATION,
                         "100ms",
                         SETTING,
                         "Time to apply a request above which a warning is logged."),
                 flag(
-                        "warning-unary-request-duration",
-                        DURATION,
+                        MemberSetting.WARNING_UNARY_REQUEST_DURATION,
                         "300ms",
                         SETTING,
                         "Time to serve a unary RPC above which a warning is logged."));
@@ -78,16 +67,18 @@ final class MonitoringFlags {
 
     static List<FlagSpec> profiling() {
         return List.of(
-                flag("enable-pprof", BOOL, "false", SERVED, "Enable profiling under /debug/pprof/ on the client URLs."),
                 flag(
-                        "metrics",
-                        STRING,
+                        MemberSetting.ENABLE_PPROF,
+                        "false",
+                        SERVED,
+                        "Enable profiling under /debug/pprof/ on the client URLs."),
+                flag(
+                        MemberSetting.METRICS,
                         "basic",
                         SERVED,
                         "Level of detail of the metrics: 'basic', or 'extensive' to add RPC latency histograms."),
                 flag(
-                        "listen-metrics-urls",
-                        STRING,
+                        MemberSetting.LISTEN_METRICS_URLS,
                         "",
                         SERVED,
                         "Comma-separated additional URLs that serve /metrics, /health, /livez and /readyz."));

@@ -1,9 +1,6 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.DURATION;
-import static dev.cetera.config.FlagSpec.Kind.UINT;
-import static dev.cetera.config.FlagSpec.Kind.URLS;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
 import static dev.cetera.config.FlagSpec.Support.SETTING;
 import static dev.cetera.config.FlagSpec.flag;
@@ -17,25 +14,26 @@ final class NetworkFlags {
     static List<FlagSpec> network() {
         return List.of(
                 flag(
-                        "listen-client-http-urls",
-                        URLS,
+                        MemberSetting.LISTEN_CLIENT_HTTP_URLS,
                         "",
                         SETTING,
                         "Comma-separated URLs for HTTP client traffic; --listen-client-urls then serves only gRPC."),
-                flag("enable-grpc-gateway", BOOL, "true", SETTING, "Serve the JSON gateway."),
+                flag(MemberSetting.ENABLE_GRPC_GATEWAY, "true", SETTING, "Serve the JSON gateway."),
                 flag(
-                        "max-concurrent-streams",
-                        UINT,
+                        MemberSetting.MAX_CONCURRENT_STREAMS,
                         "4294967295",
                         SETTING,
                         "Maximum number of concurrent streams on one client connection."),
                 flag("socket-reuse-address", BOOL, "false", SETTING, "Set SO_REUSEADDR on listeners."),
-                flag("socket-reuse-port", BOOL, "false", SETTING, "Set SO_REUSEPORT on listeners."),
-                flag("raft-read-timeout", DURATION, "5s", SETTING, "Read timeout of peer connections; at least 5s."),
-                flag("raft-write-timeout", DURATION, "5s", SETTING, "Write timeout of peer connections; at least 5s."),
+                flag(MemberSetting.SOCKET_REUSE_PORT, "false", SETTING, "Set SO_REUSEPORT on listeners."),
+                flag(MemberSetting.RAFT_READ_TIMEOUT, "5s", SETTING, "Read timeout of peer connections; at least 5s."),
                 flag(
-                        "watch-progress-notify-interval",
-                        DURATION,
+                        MemberSetting.RAFT_WRITE_TIMEOUT,
+                        "5s",
+                        SETTING,
+                        "Write timeout of peer connections; at least 5s."),
+                flag(
+                        MemberSetting.WATCH_PROGRESS_NOTIFY_INTERVAL,
                         "10m0s",
                         SERVED,
                         "Interval between progress notifications to idle watches."));

@@ -56,7 +56,7 @@ public enum ProxyCommand {
                 throw unexpected(flags.rest().getFirst());
             }
             check(flags);
-            return new Outcome.Proxy(this, listenAddress(flags.text("listen-addr")), Settings.of(flags));
+            return new Outcome.Proxy(this, listenAddress(flags.get(ProxySetting.LISTEN_ADDR)), Settings.of(flags));
         } catch (Flags.HelpRequested _) {
             return help();
         } catch (Flags.BadFlag bad) {
@@ -88,40 +88,42 @@ public enum ProxyCommand {
         if (this == GRPC_PROXY) {
             checkRegistration(flags);
             checkTls(flags);
-            for (var name : List.of("max-send-bytes", "max-recv-bytes")) {
-                if (flags.number(name) < 0 || flags.number(name) > Integer.MAX_VALUE) {
-                    throw new Flags.BadFlag("--" + name + "=" + flags.text(name) + " is out of range, expected 0 to "
-                            + Integer.MAX_VALUE);
+            for (var limit : List.of(ProxySetting.MAX_SEND_BYTES, ProxySetting.MAX_RECV_BYTES)) {
+                if (flags.get(limit) < 0 || flags.get(limit) > Integer.MAX_VALUE) {
+                    throw new Flags.BadFlag("--" + limit.name() + "=" + flags.text(limit)
+                            + " is out of range, expected 0 to " + Integer.MAX_VALUE);
                 }
             }
         }
     }
 
     private static void checkRegistration(Flags flags) throws Flags.BadFlag {
-        boolean registers = flags.isChanged("resolver-prefix");
-        long ttl = flags.number("resolver-ttl");
+        boolean registers = flags.isChanged(ProxySetting.RESOLVER_PREFIX);
+        long ttl = flags.get(ProxySetting.RESOLVER_TTL);
         if (registers && ttl < 1) {
             throw new Flags.BadFlag("invalid resolver-ttl " + ttl);
         }
         if (!registers && ttl > 0) {
             throw new Flags.BadFlag("invalid resolver-prefix \"\"");
         }
-        if (registers && flags.text("advertise-client-url").isEmpty()) {
+        if (registers && flags.get(ProxySetting.ADVERTISE_CLIENT_URL).isEmpty()) {
             throw new Flags.BadFlag("invalid advertise-client-url \"\"");
         }
     }
 
     /// Rejects incomplete TLS settings, so that a flag that restricts clients is never silently ignored.
     private static void checkTls(Flags flags) throws Flags.BadFlag {
-        for (var pair : List.of(List.of("cert", "key"), List.of("cert-file", "key-file"))) {
+        for (var pair : List.of(
+                List.of(ProxySetting.CERT, ProxySetting.KEY), List.of(ProxySetting.CERT_FILE, ProxySetting.KEY_FILE))) {
             if (flags.isChanged(pair.getFirst()) != flags.isChanged(pair.getLast())) {
-                throw new Flags.BadFlag("--" + pair.getFirst() + " and --" + pair.getLast() + " must be set together");
+                throw new Flags.BadFlag("--" + pair.getFirst().name() + " and --"
+                        + pair.getLast().name() + " must be set together");
             }
         }
-        if (flags.isChanged("trusted-ca-file") && !flags.isChanged("cert-file")) {
+        if (flags.isChanged(ProxySetting.TRUSTED_CA_FILE) && !flags.isChanged(ProxySetting.CERT_FILE)) {
             throw new Flags.BadFlag("--trusted-ca-file requires --cert-file and --key-file");
         }
-        if (flags.isChanged("client-crl-file") && !flags.isChanged("trusted-ca-file")) {
+        if (flags.isChanged(ProxySetting.CLIENT_CRL_FILE) && !flags.isChanged(ProxySetting.TRUSTED_CA_FILE)) {
             throw new Flags.BadFlag("--client-crl-file requires --trusted-ca-file");
         }
     }

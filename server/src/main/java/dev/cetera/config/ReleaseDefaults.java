@@ -15,37 +15,37 @@ public record ReleaseDefaults(Settings settings, Version release) {
     private static final long SMALL_SNAPSHOT_COUNT = 10_000;
 
     public boolean preVote(boolean configured) {
-        return configured || applies(Feature.PRE_VOTE_BY_DEFAULT, "pre-vote");
+        return configured || applies(Feature.PRE_VOTE_BY_DEFAULT, MemberSetting.PRE_VOTE);
     }
 
     public long snapshotCount(long configured) {
-        return configured == SNAPSHOT_COUNT && applies(Feature.SMALL_SNAPSHOT_COUNT, "snapshot-count")
+        return configured == SNAPSHOT_COUNT && applies(Feature.SMALL_SNAPSHOT_COUNT, MemberSetting.SNAPSHOT_COUNT)
                 ? SMALL_SNAPSHOT_COUNT
                 : configured;
     }
 
     public Config.Web web(Config.Web configured) {
-        return configured.origins().isEmpty() && applies(Feature.ANY_ORIGIN_BY_DEFAULT, "cors")
+        return configured.origins().isEmpty() && applies(Feature.ANY_ORIGIN_BY_DEFAULT, MemberSetting.CORS)
                 ? new Config.Web(List.of("*"), configured.hosts())
                 : configured;
     }
 
     public Retention retention(Retention configured) {
         return configured.equals(Retention.ALL)
-                        && applies(Feature.PERIODIC_COMPACTION_BY_DEFAULT, "auto-compaction-mode")
+                        && applies(Feature.PERIODIC_COMPACTION_BY_DEFAULT, MemberSetting.AUTO_COMPACTION_MODE)
                 ? settings.retentionWithoutMode
                 : configured;
     }
 
     /// Returns the duration above which a unary RPC is logged, or [Long#MAX_VALUE] if none is logged.
     public long slowCallNanos() {
-        var flag = "warning-unary-request-duration";
+        var flag = MemberSetting.WARNING_UNARY_REQUEST_DURATION;
         return settings.isSet(flag) || Feature.SLOW_CALL_WARNING.in(release)
                 ? settings.positiveNanos(flag)
                 : Long.MAX_VALUE;
     }
 
-    private boolean applies(Feature feature, String flag) {
+    private boolean applies(Feature feature, Setting<?> flag) {
         return feature.in(release) && !settings.isSet(flag);
     }
 }

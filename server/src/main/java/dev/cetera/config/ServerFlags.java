@@ -1,12 +1,7 @@
 package dev.cetera.config;
 
-import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.DURATION;
-import static dev.cetera.config.FlagSpec.Kind.INT64;
 import static dev.cetera.config.FlagSpec.Kind.RETIRED;
 import static dev.cetera.config.FlagSpec.Kind.STRING;
-import static dev.cetera.config.FlagSpec.Kind.UINT;
-import static dev.cetera.config.FlagSpec.Kind.URLS;
 import static dev.cetera.config.FlagSpec.Support.REFUSED;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
 import static dev.cetera.config.FlagSpec.Support.SETTING;
@@ -23,8 +18,8 @@ import java.util.Map;
 /// The flag table: names, types, defaults, support status and descriptions. `--help` and `docs/flags.md` are generated
 /// from it. Immutable.
 ///
-/// To add a flag, add a row with [Support#SETTING], here or in the class of its area, and read its value from the
-/// configuration's settings.
+/// To add a flag, add a constant to [MemberSetting] and a row with [Support#SETTING], here or in the class of its area,
+/// and read its value with [Settings#get]. Only a flag that no code reads has its name and type in the row.
 final class ServerFlags {
     static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
     static final String DEFAULT_PEER_URL = "http://localhost:2380";
@@ -86,7 +81,7 @@ final class ServerFlags {
     }
 
     static String shownDefault(FlagSpec flag) {
-        return flag.name().equals("data-dir") ? "${name}.etcd" : flag.fallback();
+        return flag.name().equals(MemberSetting.DATA_DIR.name()) ? "${name}.etcd" : flag.fallback();
     }
 
     static boolean isDeprecated(FlagSpec flag) {
@@ -136,13 +131,12 @@ final class ServerFlags {
     private static List<FlagSpec> hidden() {
         var hidden = new ArrayList<FlagSpec>();
         hidden.add(flag(
-                "config-file",
-                STRING,
+                MemberSetting.CONFIG_FILE,
                 "",
                 SERVED,
                 "Path to a YAML or JSON configuration file. All other flags and variables are ignored."));
-        hidden.add(
-                flag("version", BOOL, "false", SERVED, "Print the version of the initial cluster release and exit."));
+        hidden.add(flag(
+                MemberSetting.VERSION, "false", SERVED, "Print the version of the initial cluster release and exit."));
         for (var name : List.of(
                 "cluster-active-size",
                 "cluster-remove-delay",
@@ -166,94 +160,92 @@ final class ServerFlags {
 
     private static List<FlagSpec> member() {
         return List.of(
-                flag("name", STRING, "default", SERVED, "Human-readable name of this member, unique in its cluster."),
-                flag("data-dir", STRING, "", SERVED, "Path to the data directory."),
                 flag(
-                        "wal-dir",
-                        STRING,
+                        MemberSetting.NAME,
+                        "default",
+                        SERVED,
+                        "Human-readable name of this member, unique in its cluster."),
+                flag(MemberSetting.DATA_DIR, "", SERVED, "Path to the data directory."),
+                flag(
+                        MemberSetting.WAL_DIR,
                         "",
                         SERVED,
                         "Path to a dedicated WAL directory, instead of the one in the data directory."),
-                flag("snapshot-count", UINT, "100000", SERVED, "Number of applied entries between two snapshots."),
                 flag(
-                        "heartbeat-interval",
-                        UINT,
+                        MemberSetting.SNAPSHOT_COUNT,
+                        "100000",
+                        SERVED,
+                        "Number of applied entries between two snapshots."),
+                flag(
+                        MemberSetting.HEARTBEAT_INTERVAL,
                         "100",
                         SERVED,
                         "Interval between the leader's heartbeats, in milliseconds."),
                 flag(
-                        "election-timeout",
-                        UINT,
+                        MemberSetting.ELECTION_TIMEOUT,
                         "1000",
                         SERVED,
                         "Time without a heartbeat before an election starts, in milliseconds."),
                 flag(
-                        "pre-vote",
-                        BOOL,
+                        MemberSetting.PRE_VOTE,
                         "false",
                         SERVED,
                         "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader (from etcd 3.4)."),
                 flag(
-                        "initial-election-tick-advance",
-                        BOOL,
+                        MemberSetting.INITIAL_ELECTION_TICK_ADVANCE,
                         "true",
                         SERVED,
                         "Fast-forward election ticks at startup to shorten the first election timeout."),
                 flag(
-                        "listen-peer-urls",
-                        URLS,
+                        MemberSetting.LISTEN_PEER_URLS,
                         DEFAULT_PEER_URL,
                         SERVED,
                         "Comma-separated URLs to listen on for peer traffic."),
                 flag(
-                        "listen-client-urls",
-                        URLS,
+                        MemberSetting.LISTEN_CLIENT_URLS,
                         DEFAULT_CLIENT_URL,
                         SERVED,
                         "Comma-separated URLs to listen on for client traffic."),
-                flag("max-snapshots", UINT, "5", SERVED, "Maximum number of snapshot files to retain; 0 retains all."),
-                flag("max-wals", UINT, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
-                flag("cors", STRING, "", SERVED, "Comma-separated origins allowed by CORS; * allows any."),
                 flag(
-                        "host-whitelist",
-                        STRING,
+                        MemberSetting.MAX_SNAPSHOTS,
+                        "5",
+                        SERVED,
+                        "Maximum number of snapshot files to retain; 0 retains all."),
+                flag(MemberSetting.MAX_WALS, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
+                flag(MemberSetting.CORS, "", SERVED, "Comma-separated origins allowed by CORS; * allows any."),
+                flag(
+                        MemberSetting.HOST_WHITELIST,
                         "*",
                         SERVED,
                         "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4)."),
                 flag(
-                        "quota-backend-bytes",
-                        INT64,
+                        MemberSetting.QUOTA_BACKEND_BYTES,
                         "0",
                         SERVED,
                         "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit."),
                 flag(
-                        "online-defrag",
-                        BOOL,
+                        MemberSetting.ONLINE_DEFRAG,
                         "true",
                         SERVED,
                         "Shrink the backend file gradually while serving, when much of it is free (Cetera only)."),
                 flag(
-                        "max-txn-ops",
-                        UINT,
+                        MemberSetting.MAX_TXN_OPS,
                         "128",
                         SERVED,
                         "Maximum number of operations in one branch of a transaction."),
-                flag("max-request-bytes", UINT, "1572864", SERVED, "Maximum size of a write request, in bytes."),
+                flag(MemberSetting.MAX_REQUEST_BYTES, "1572864", SERVED, "Maximum size of a write request, in bytes."),
                 flag(
-                        "grpc-keepalive-min-time",
-                        DURATION,
+                        MemberSetting.GRPC_KEEPALIVE_MIN_TIME,
                         "5s",
                         SERVED,
                         "Minimum interval between client pings; 0 means 5 minutes."),
                 flag(
-                        "grpc-keepalive-interval",
-                        DURATION,
+                        MemberSetting.GRPC_KEEPALIVE_INTERVAL,
                         "2h0m0s",
                         SERVED,
                         "Interval between server pings; 0 disables them."),
                 flag(
-                        "grpc-keepalive-timeout",
-                        DURATION,
+                        MemberSetting.GRPC_KEEPALIVE_TIMEOUT,
                         "20s",
                         SERVED,
                         "Time to wait for a ping response before closing the connection; 0 disables pings."));
@@ -262,38 +254,34 @@ final class ServerFlags {
     private static List<FlagSpec> clustering() {
         return List.of(
                 flag(
-                        "initial-advertise-peer-urls",
-                        URLS,
+                        MemberSetting.INITIAL_ADVERTISE_PEER_URLS,
                         DEFAULT_PEER_URL,
                         SERVED,
                         "Comma-separated peer URLs of this member to advertise to the cluster."),
                 flag(
-                        "advertise-client-urls",
-                        URLS,
+                        MemberSetting.ADVERTISE_CLIENT_URLS,
                         DEFAULT_CLIENT_URL,
                         SERVED,
                         "Comma-separated client URLs of this member to advertise to clients."),
                 flag(
-                        "initial-cluster",
-                        STRING,
+                        MemberSetting.INITIAL_CLUSTER,
                         DEFAULT_INITIAL_CLUSTER,
                         SERVED,
                         "Members of the initial cluster, as comma-separated name=peer-URL pairs."),
                 choice(
-                        "initial-cluster-state",
+                        MemberSetting.INITIAL_CLUSTER_STATE,
                         "new",
                         SERVED,
                         "Whether to bootstrap a new cluster or join an existing one",
                         "new",
                         "existing"),
                 flag(
-                        "initial-cluster-token",
-                        STRING,
+                        MemberSetting.INITIAL_CLUSTER_TOKEN,
                         "etcd-cluster",
                         SERVED,
                         "Token that makes the cluster ID unique at bootstrap."),
                 choice(
-                        "initial-cluster-release",
+                        MemberSetting.INITIAL_CLUSTER_RELEASE,
                         "3.3",
                         SETTING,
                         "etcd release of a new cluster. Ignored when the member has data or joins a cluster.",
@@ -304,59 +292,51 @@ final class ServerFlags {
                         "3.7",
                         "latest"),
                 flag(
-                        "max-learners",
-                        INT64,
+                        MemberSetting.MAX_LEARNERS,
                         "1",
                         SETTING,
                         "Maximum number of learners, from cluster version 3.6 on. Must be equal on all members."),
                 flag(
-                        "downgrade-check-time",
-                        DURATION,
+                        MemberSetting.DOWNGRADE_CHECK_TIME,
                         "5s",
                         SETTING,
                         "Interval at which the leader checks whether a downgrade is complete; 0 disables the check."),
-                flag("discovery", STRING, "", SETTING, "Discovery URL used to bootstrap the cluster."),
+                flag(MemberSetting.DISCOVERY, "", SETTING, "Discovery URL used to bootstrap the cluster."),
                 choice(
-                        "discovery-fallback",
+                        MemberSetting.DISCOVERY_FALLBACK,
                         "proxy",
                         SETTING,
                         "Action when the cluster of the discovery URL is full",
                         "proxy",
                         "exit"),
-                flag("discovery-proxy", STRING, "", SETTING, "HTTP proxy for requests to the discovery service."),
+                flag(MemberSetting.DISCOVERY_PROXY, "", SETTING, "HTTP proxy for requests to the discovery service."),
                 flag(
-                        "discovery-srv",
-                        STRING,
+                        MemberSetting.DISCOVERY_SRV,
                         "",
                         SETTING,
                         "DNS domain whose SRV records are used to bootstrap the cluster."),
                 flag(
-                        "strict-reconfig-check",
-                        BOOL,
+                        MemberSetting.STRICT_RECONFIG_CHECK,
                         "true",
                         SERVED,
                         "Reject membership changes that would cause quorum loss."),
                 flag(
-                        "strict-join-check",
-                        BOOL,
+                        MemberSetting.STRICT_JOIN_CHECK,
                         "false",
                         SETTING,
                         "Refuse to join with an empty data directory under the ID of a member that has run before."),
                 flag(
-                        "enable-v2",
-                        BOOL,
+                        MemberSetting.ENABLE_V2,
                         "true",
                         SETTING,
                         "Serve the v2 API. The default is false at releases 3.4 and 3.5; from 3.6 on there is no v2 API."),
                 flag(
-                        "auto-compaction-retention",
-                        STRING,
+                        MemberSetting.AUTO_COMPACTION_RETENTION,
                         "0",
                         SERVED,
                         "History to keep: hours (24), a duration (90m) or, in revision mode, revisions; 0 keeps all."),
                 flag(
-                        "auto-compaction-mode",
-                        STRING,
+                        MemberSetting.AUTO_COMPACTION_MODE,
                         "periodic",
                         SERVED,
                         "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions."));

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// equals `1m`; equality ignores [#isSet]. A flag's old `experimental-` name is an alias for its current name. Every
 /// method throws [IllegalArgumentException] for a flag that is not a setting or has a different type.
 ///
+/// The lookups by name are for applications. The server passes a [Setting], so that the compiler checks name and type.
+///
 /// Immutable.
 public final class Settings {
     /// Every setting at its default.
@@ -45,7 +47,9 @@ public final class Settings {
         return new Settings(
                 entries,
                 given,
-                flags.isSet("auto-compaction-retention") ? FlagReader.retentionWithoutMode(flags) : Retention.ALL);
+                flags.isSet(MemberSetting.AUTO_COMPACTION_RETENTION)
+                        ? FlagReader.retentionWithoutMode(flags)
+                        : Retention.ALL);
     }
 
     /// Returns a copy with one setting changed.
@@ -59,6 +63,16 @@ public final class Settings {
         var nowGiven = new TreeMap<>(given);
         nowGiven.put(spec.name(), true);
         return new Settings(changed, nowGiven, retentionWithoutMode);
+    }
+
+    /// Returns the value of a setting. Unsigned values above [Long#MAX_VALUE] are negative.
+    public <T> T get(Setting<T> setting) {
+        return setting.cast(entry(setting.name()).value());
+    }
+
+    /// Returns whether a flag was set, as [#isSet(String)] does.
+    public boolean isSet(Setting<?> setting) {
+        return isSet(setting.name());
     }
 
     /// Returns whether a flag was set by an argument, a variable, the configuration file or [#with], even to its
@@ -80,7 +94,9 @@ public final class Settings {
     /// Returns the stage of every feature gate, `ALPHA` or `BETA`, by the gate's name.
     public static Map<String, String> gateStages() {
         var stages = new TreeMap<String, String>();
-        FeatureGate.ALL.forEach(gate -> stages.put(gate.name(), gate.beta() ? "BETA" : "ALPHA"));
+        for (var gate : FeatureGate.values()) {
+            stages.put(gate.gateName, gate.beta ? "BETA" : "ALPHA");
+        }
         return stages;
     }
 
@@ -122,6 +138,11 @@ public final class Settings {
                         ? value
                         : (Duration) parse(spec, spec.fallback()).value())
                 .toNanos();
+    }
+
+    /// Returns the nanoseconds of a duration setting, or of its default if the value is not positive.
+    public long positiveNanos(Setting<Duration> setting) {
+        return positiveNanos(setting.name());
     }
 
     /// Returns the sorted value of a URL list flag.

@@ -1,10 +1,7 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.DURATION;
-import static dev.cetera.config.FlagSpec.Kind.INT64;
 import static dev.cetera.config.FlagSpec.Kind.STRING;
-import static dev.cetera.config.FlagSpec.Kind.UINT;
 import static dev.cetera.config.FlagSpec.Support.IGNORED;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
 import static dev.cetera.config.FlagSpec.Support.SETTING;
@@ -20,57 +17,49 @@ final class StorageFlags {
     static List<FlagSpec> storage() {
         return List.of(
                 flag(
-                        "backend-batch-interval",
-                        DURATION,
+                        MemberSetting.BACKEND_BATCH_INTERVAL,
                         "0s",
                         SETTING,
                         "Longest time between backend commits; 0s selects the default."),
                 flag(
-                        "backend-batch-limit",
-                        INT64,
+                        MemberSetting.BACKEND_BATCH_LIMIT,
                         "0",
                         SETTING,
                         "Number of pending changes that starts a backend commit; 0 selects the default."),
                 flag("backend-bbolt-freelist-type", STRING, "map", IGNORED, "Data structure of bbolt's free list."),
                 flag(
-                        "bootstrap-defrag-threshold-megabytes",
-                        UINT,
+                        MemberSetting.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES,
                         "0",
                         SETTING,
                         "Free space in the backend, in MiB, from which it is defragmented at startup; 0 disables this."),
                 flag(
-                        "compaction-batch-limit",
-                        INT64,
+                        MemberSetting.COMPACTION_BATCH_LIMIT,
                         "0",
                         SETTING,
                         "Maximum number of revisions in one compaction batch; 0 selects the default."),
                 flag(
-                        "compaction-sleep-interval",
-                        DURATION,
+                        MemberSetting.COMPACTION_SLEEP_INTERVAL,
                         "0s",
                         SETTING,
                         "Pause between compaction batches; 0s selects the default."),
                 flag(
-                        "snapshot-catchup-entries",
-                        UINT,
+                        MemberSetting.SNAPSHOT_CATCHUP_ENTRIES,
                         "5000",
                         SETTING,
                         "Number of entries retained after a snapshot for slow followers."),
-                flag("memory-mlock", BOOL, "false", SETTING, "Lock the backend file in memory."),
+                flag(MemberSetting.MEMORY_MLOCK, "false", SETTING, "Lock the backend file in memory."),
                 flag(
-                        "corrupt-check-time",
-                        DURATION,
+                        MemberSetting.CORRUPT_CHECK_TIME,
                         "0s",
                         SERVED,
                         "Interval between the leader's corruption checks; 0s disables them."),
                 flag(
-                        "compact-hash-check-time",
-                        DURATION,
+                        MemberSetting.COMPACT_HASH_CHECK_TIME,
                         "1m0s",
                         SETTING,
                         "Interval between the leader's comparisons of compaction hashes, with the gate CompactHashCheck."),
                 choice(
-                        "v2-deprecation",
+                        MemberSetting.V2_DEPRECATION,
                         "not-yet",
                         SETTING,
                         "Stage of the removal of the v2 store",
@@ -85,14 +74,12 @@ final class StorageFlags {
     static List<FlagSpec> unsafe() {
         return List.of(
                 flag(
-                        "force-new-cluster",
-                        BOOL,
+                        MemberSetting.FORCE_NEW_CLUSTER,
                         "false",
                         SERVED,
                         "Remove all other members and restart as a cluster of one."),
                 flag(
-                        "unsafe-no-fsync",
-                        BOOL,
+                        MemberSetting.UNSAFE_NO_FSYNC,
                         "false",
                         SETTING,
                         "Never sync files to disk. A power loss or kernel crash loses or corrupts data."));

@@ -3,6 +3,7 @@ package dev.cetera.discovery;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Url;
 import dev.cetera.discovery.Registry.Registration;
 import java.io.IOException;
@@ -24,15 +25,16 @@ public final class Discovery {
 
     /// Whether [#join] registers the member with a discovery service.
     public static boolean usesService(Config config) {
-        return usesUrl(config) || !config.settings().list("discovery-endpoints").isEmpty();
+        return usesUrl(config)
+                || !config.settings().get(MemberSetting.DISCOVERY_ENDPOINTS).isEmpty();
     }
 
     private static boolean usesUrl(Config config) {
-        return !config.settings().text("discovery").isEmpty();
+        return !config.settings().get(MemberSetting.DISCOVERY).isEmpty();
     }
 
     private static boolean usesSrv(Config config) {
-        return !config.settings().text("discovery-srv").isEmpty();
+        return !config.settings().get(MemberSetting.DISCOVERY_SRV).isEmpty();
     }
 
     /// Returns the initial cluster and token of a new member: the discovered ones, or else the configured ones.
@@ -50,7 +52,7 @@ public final class Discovery {
             throw new IOException("discovery URL should not be set when joining existing initial cluster");
         }
         // The exact spelling of the URL is hashed into every member ID.
-        var token = config.settings().text(usesUrl(config) ? "discovery" : "discovery-token");
+        var token = config.settings().get(usesUrl(config) ? MemberSetting.DISCOVERY : MemberSetting.DISCOVERY_TOKEN);
         var urls =
                 config.addresses().advertisePeer().stream().map(Url::toString).toList();
         var self = new Registration(
@@ -77,7 +79,7 @@ public final class Discovery {
     public static String peerServerName(Config config) {
         var peers = config.security().peers();
         return peers.trust().isEmpty() && peers.authority().isEmpty() && !peers.auto()
-                ? config.settings().text("discovery-srv")
+                ? config.settings().get(MemberSetting.DISCOVERY_SRV)
                 : "";
     }
 
@@ -89,7 +91,7 @@ public final class Discovery {
     private static String withRendezvous(Config config, String verb, Operation operation) throws IOException {
         var settings = config.settings();
         try (var registry = usesUrl(config)
-                ? new V2Registry(settings.text("discovery"), settings.text("discovery-proxy"))
+                ? new V2Registry(settings.get(MemberSetting.DISCOVERY), settings.get(MemberSetting.DISCOVERY_PROXY))
                 : new V3Registry(settings)) {
             return operation.run(new Rendezvous(registry, Thread::sleep));
         } catch (ClusterFullException full) {

@@ -2,6 +2,7 @@ package dev.cetera.discovery;
 
 import dev.cetera.client.transport.SrvRecord;
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
 import java.io.IOException;
@@ -50,7 +51,7 @@ final class SrvDiscovery {
     }
 
     private List<String> members() throws IOException {
-        var domain = config.settings().text("discovery-srv");
+        var domain = config.settings().get(MemberSetting.DISCOVERY_SRV);
         var ownSchemes = ownSchemes();
         var members = new ArrayList<String>();
         int number = 0;
@@ -96,7 +97,7 @@ final class SrvDiscovery {
     }
 
     private List<SrvRecord> records(String domain) {
-        var suffix = config.settings().text("discovery-srv-name");
+        var suffix = config.settings().get(MemberSetting.DISCOVERY_SRV_NAME);
         var records = new ArrayList<SrvRecord>();
         for (var scheme : List.of("https", "http")) {
             try {

@@ -8,6 +8,8 @@ import dev.cetera.client.GetOption;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Tls;
 import dev.cetera.client.WatchOption;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Setting;
 import dev.cetera.config.Settings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +29,7 @@ final class V3Registry implements Registry {
     private @Nullable Client client;
 
     V3Registry(Settings settings) throws IOException {
-        prefix = ("/_etcd/registry/" + settings.text("discovery-token") + "/").replaceAll("/+", "/");
+        prefix = ("/_etcd/registry/" + settings.get(MemberSetting.DISCOVERY_TOKEN) + "/").replaceAll("/+", "/");
         membersPrefix = prefix + "members/";
         try {
             config = clientConfig(settings);
@@ -38,35 +40,37 @@ final class V3Registry implements Registry {
 
     private static ClientConfig clientConfig(Settings settings) throws IOException {
         var builder = Client.builder()
-                .endpoints(settings.list("discovery-endpoints"))
-                .dialTimeout(duration(settings, "dial-timeout"))
-                .timeout(duration(settings, "request-timeout"))
-                .keepAlive(duration(settings, "keepalive-time"), duration(settings, "keepalive-timeout"))
+                .endpoints(settings.get(MemberSetting.DISCOVERY_ENDPOINTS))
+                .dialTimeout(duration(settings, MemberSetting.DISCOVERY_DIAL_TIMEOUT))
+                .timeout(duration(settings, MemberSetting.DISCOVERY_REQUEST_TIMEOUT))
+                .keepAlive(
+                        duration(settings, MemberSetting.DISCOVERY_KEEPALIVE_TIME),
+                        duration(settings, MemberSetting.DISCOVERY_KEEPALIVE_TIMEOUT))
                 .maxReceiveBytes(MAX_RESPONSE_BYTES);
-        var user = settings.text("discovery-user");
+        var user = settings.get(MemberSetting.DISCOVERY_USER);
         if (!user.isEmpty()) {
-            builder.login(user, settings.text("discovery-password"));
+            builder.login(user, settings.get(MemberSetting.DISCOVERY_PASSWORD));
         }
         tls(settings).ifPresent(builder::tls);
         return builder.config();
     }
 
-    private static Duration duration(Settings settings, String flag) {
-        return Duration.ofNanos(settings.positiveNanos("discovery-" + flag));
+    private static Duration duration(Settings settings, Setting<Duration> flag) {
+        return Duration.ofNanos(settings.positiveNanos(flag));
     }
 
     private static Optional<Tls> tls(Settings settings) throws IOException {
-        var certificate = settings.text("discovery-cert");
-        var key = settings.text("discovery-key");
-        var authorities = settings.text("discovery-cacert");
+        var certificate = settings.get(MemberSetting.DISCOVERY_CERT);
+        var key = settings.get(MemberSetting.DISCOVERY_KEY);
+        var authorities = settings.get(MemberSetting.DISCOVERY_CACERT);
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new IOException("--discovery-cert and --discovery-key must be set together");
         }
         var tls = Tls.system();
         tls = certificate.isEmpty() ? tls : tls.withCertificate(Path.of(certificate), Path.of(key));
         tls = authorities.isEmpty() ? tls : tls.withAuthorities(Path.of(authorities));
-        tls = settings.bool("discovery-insecure-skip-tls-verify") ? tls.withoutVerification() : tls;
-        return tls.equals(Tls.system()) && settings.bool("discovery-insecure-transport")
+        tls = settings.get(MemberSetting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY) ? tls.withoutVerification() : tls;
+        return tls.equals(Tls.system()) && settings.get(MemberSetting.DISCOVERY_INSECURE_TRANSPORT)
                 ? Optional.empty()
                 : Optional.of(tls.exceptForHttp());
     }

@@ -5,6 +5,8 @@ import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Profiling;
+import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.config.Settings;
 import dev.cetera.config.Url;
@@ -115,7 +117,7 @@ public final class Cetera implements AutoCloseable {
     ///     the member or exit
     /// @throws IOException if the member cannot start; the message is meant for the operator
     public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
-        if (!config.settings().text("proxy").equals("off")) {
+        if (!config.settings().get(MemberSetting.PROXY).equals("off")) {
             throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
         }
         var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end);
@@ -210,7 +212,7 @@ public final class Cetera implements AutoCloseable {
         serveMetrics(listeners, node);
         var all = new Services(node, limits, metrics, running.services(), certificates());
         services = all;
-        if (config.settings().gate("StopGRPCServiceOnDefrag")) {
+        if (FeatureGate.STOP_GRPC_SERVICE_ON_DEFRAG.isOn(config.settings())) {
             all.reportDefragmentation();
         }
         var forClients = all.and(servicesForClients(local), node, metrics);
@@ -332,8 +334,8 @@ public final class Cetera implements AutoCloseable {
         return PeerOptions.of(advertised, config.raft().electionMillis() * 1_000_000)
                 .withRelease(release)
                 .withTimeouts(
-                        config.settings().duration("raft-read-timeout"),
-                        config.settings().duration("raft-write-timeout"));
+                        config.settings().get(MemberSetting.RAFT_READ_TIMEOUT),
+                        config.settings().get(MemberSetting.RAFT_WRITE_TIMEOUT));
     }
 
     /// Returns whether a trusted CA makes client certificates mandatory. Always true until the data directory is
@@ -394,7 +396,7 @@ public final class Cetera implements AutoCloseable {
     /// Returns the handlers that precede the HTTP router on the client port.
     private List<ChannelHandler> clientHandlers(Gateway gateway) {
         var handlers = new ArrayList<>(CorsAndHostFilter.guards(web()));
-        if (config.settings().bool("enable-grpc-gateway")) {
+        if (config.settings().get(MemberSetting.ENABLE_GRPC_GATEWAY)) {
             handlers.add(gateway.newHandler());
         }
         handlers.add(new V2Handler(() -> v2, eventLoops.clientMemory(), ConnectionTimeouts.DEFAULT.requestMillis()));

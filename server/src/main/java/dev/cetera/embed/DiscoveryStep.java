@@ -1,6 +1,7 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.discovery.Discovery;
 import dev.cetera.logs.Log;
 import dev.cetera.net.BindFailure;
@@ -31,7 +32,7 @@ final class DiscoveryStep {
             // As in etcd, peers' certificates are checked against their hosts from now on.
             return config.toBuilder().set("discovery-srv", "").build();
         }
-        if (config.settings().text("discovery").isEmpty()
+        if (config.settings().get(MemberSetting.DISCOVERY).isEmpty()
                 && DiscoveryStep.class.getClassLoader().getResource(CLIENT_CLASS) == null) {
             throw new IOException(
                     "--discovery-srv and --discovery-endpoints need dev.cetera:cetera-client on the class path");
@@ -50,7 +51,7 @@ final class DiscoveryStep {
                 ServerTls.checkFiles(side.certificate(), side.key());
             }
         }
-        if (config.settings().bool("socket-reuse-port")) {
+        if (config.settings().get(MemberSetting.SOCKET_REUSE_PORT)) {
             return;
         }
         for (var urls :

@@ -1,6 +1,9 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.Config;
+import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.TlsSide;
 import dev.cetera.config.Url;
 import dev.cetera.discovery.Discovery;
 import dev.cetera.disk.Disk;
@@ -61,19 +64,19 @@ final class Listeners {
                 Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
                         .toList());
         // Validation only: etcd's gateway dials with this certificate, but Cetera's gateway runs in process.
-        var _ = TlsSettings.outgoing(config, "", clients);
+        var _ = TlsSettings.outgoing(config, TlsSide.CLIENT, clients);
     }
 
     /// Returns the URLs that serve only HTTP to clients. If there are any, the other client URLs serve only gRPC.
     List<Url> httpUrls() {
-        return config.settings().urls("listen-client-http-urls");
+        return config.settings().get(MemberSetting.LISTEN_CLIENT_HTTP_URLS);
     }
 
     /// Returns the address from which peers are dialed, or null to let the system choose. With the gate
     /// `SetMemberLocalAddr` it is the first advertised IP address that is neither loopback nor unspecified.
     @Nullable
     InetAddress source() {
-        if (!config.settings().gate("SetMemberLocalAddr")) {
+        if (!FeatureGate.SET_MEMBER_LOCAL_ADDR.isOn(config.settings())) {
             return null;
         }
         for (var url : config.addresses().advertisePeer()) {
@@ -100,13 +103,13 @@ final class Listeners {
         return SelfSigned.in(
                 directory,
                 urls.stream().map(Url::host).distinct().toList(),
-                config.settings().number("self-signed-cert-validity"));
+                config.settings().get(MemberSetting.SELF_SIGNED_CERT_VALIDITY));
     }
 
     /// Returns the TLS configuration for dialing peers.
     ClientTls dialing() throws IOException {
         return ClientTls.open(
-                TlsSettings.outgoing(config, "peer-", peers),
+                TlsSettings.outgoing(config, TlsSide.PEER, peers),
                 policy,
                 TlsSettings.peerNames(config),
                 Discovery.peerServerName(config));
@@ -118,8 +121,9 @@ final class Listeners {
         boolean configured = !clients.isEmpty()
                 || !clients.trust().isEmpty()
                 || !clients.authority().isEmpty();
-        var side =
-                configured ? TlsSettings.outgoing(config, "", clients) : TlsSettings.outgoing(config, "peer-", peers);
+        var side = configured
+                ? TlsSettings.outgoing(config, TlsSide.CLIENT, clients)
+                : TlsSettings.outgoing(config, TlsSide.PEER, peers);
         return ClientTls.open(side, policy, AllowedNames.ANY, "");
     }
 
@@ -169,7 +173,7 @@ final class Listeners {
     }
 
     private List<MuxListener.Address> clients(List<Url> urls, Serves serves) throws IOException {
-        long maxStreams = config.settings().number("max-concurrent-streams");
+        long maxStreams = config.settings().get(MemberSetting.MAX_CONCURRENT_STREAMS);
         var options = new ListenOptions(
                 serves,
                 reusesPort(),
@@ -253,7 +257,7 @@ final class Listeners {
     }
 
     private boolean reusesPort() {
-        return config.settings().bool("socket-reuse-port");
+        return config.settings().get(MemberSetting.SOCKET_REUSE_PORT);
     }
 
     private SocketAddress socket(Url url) {

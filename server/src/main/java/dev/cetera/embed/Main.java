@@ -4,6 +4,7 @@ import dev.cetera.config.Clustering;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Note;
 import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
@@ -217,8 +218,8 @@ public final class Main {
         if (isNew
                 && !joins
                 && release.equals(Releases.DEFAULT)
-                && !config.settings().isSet("initial-cluster-release")
-                && config.settings().text("proxy").equals("off")) {
+                && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
+                && config.settings().get(MemberSetting.PROXY).equals("off")) {
             LOG.notice("the new cluster has the default release " + release.shortText()
                     + "; for another, create it with --initial-cluster-release=latest (" + Releases.NEWEST.shortText()
                     + "), or run 'ceteractl cluster upgrade latest' later");

@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.SrvRecord;
 import dev.cetera.config.Config;
+import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
@@ -38,20 +39,21 @@ final class ProxyEndpoints {
     static List<Endpoint> of(Settings flags, Config.Tls identity, InetSocketAddress listen, EventLoops eventLoops)
             throws IOException {
         List<Endpoint> endpoints = List.of();
-        if (!flags.text("discovery-srv").isEmpty()) {
+        if (!flags.get(ProxySetting.DISCOVERY_SRV).isEmpty()) {
             try {
                 endpoints = discover(flags, identity, eventLoops);
             } catch (IOException failed) {
-                if (!flags.isSet("endpoints")) {
+                if (!flags.isSet(ProxySetting.ENDPOINTS)) {
                     throw failed;
                 }
                 LOG.warning(failed.getMessage() + "; using --endpoints");
             }
         }
         if (endpoints.isEmpty()) {
-            endpoints = EndpointAddress.split(List.of(String.join(",", flags.list("endpoints")) + ",")).stream()
-                    .map(text -> new Endpoint(EndpointAddress.parse(text), 0, 0))
-                    .toList();
+            endpoints =
+                    EndpointAddress.split(List.of(String.join(",", flags.get(ProxySetting.ENDPOINTS)) + ",")).stream()
+                            .map(text -> new Endpoint(EndpointAddress.parse(text), 0, 0))
+                            .toList();
         }
         if (endpoints.isEmpty()) {
             throw new IOException("no endpoints found");
@@ -66,11 +68,11 @@ final class ProxyEndpoints {
 
     private static List<Endpoint> discover(Settings flags, Config.Tls identity, EventLoops eventLoops)
             throws IOException {
-        var domain = flags.text("discovery-srv");
-        var records = SrvRecord.clients(domain, flags.text("discovery-srv-name"));
+        var domain = flags.get(ProxySetting.DISCOVERY_SRV);
+        var records = SrvRecord.clients(domain, flags.get(ProxySetting.DISCOVERY_SRV_NAME));
         LOG.info(
                 "discovered the cluster " + records.stream().map(SrvRecord::url).toList() + " from " + domain);
-        if (!flags.bool("insecure-discovery") && !identity.trust().isEmpty()) {
+        if (!flags.get(ProxySetting.INSECURE_DISCOVERY) && !identity.trust().isEmpty()) {
             var tls = ClientTls.open(identity, TlsPolicy.DEFAULT, AllowedNames.ANY, domain);
             records = verified(records, Dialer.withSystemResolver(eventLoops, tls, DIAL_TIMEOUT), eventLoops);
             if (records.isEmpty()) {

@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
 import dev.cetera.config.ProxyCommand;
+import dev.cetera.config.ProxySetting;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
@@ -34,7 +35,7 @@ final class ProxyProgram {
     /// Runs the gateway or the gRPC proxy, and returns the exit code.
     static int run(Outcome.Proxy command, Logs logs, SystemdNotifier systemd) {
         boolean grpc = command.command() == ProxyCommand.GRPC_PROXY;
-        logs.level(grpc && command.settings().bool("debug") ? LogLevel.DEBUG : LogLevel.INFO);
+        logs.level(grpc && command.settings().get(ProxySetting.DEBUG) ? LogLevel.DEBUG : LogLevel.INFO);
         try {
             return run(
                     (eventLoops, fatal) ->
@@ -74,8 +75,9 @@ final class ProxyProgram {
     static TcpProxy gateway(Outcome.Proxy command, EventLoops eventLoops) throws IOException {
         var flags = command.settings();
         var listen = listenAddress(command);
-        var identity = new Config.Tls("", "", "", flags.text("trusted-ca-file"), "", false, false);
-        if (flags.isSet("trusted-ca-file") && flags.text("discovery-srv").isEmpty()) {
+        var identity = new Config.Tls("", "", "", flags.get(ProxySetting.TRUSTED_CA_FILE), "", false, false);
+        if (flags.isSet(ProxySetting.TRUSTED_CA_FILE)
+                && flags.get(ProxySetting.DISCOVERY_SRV).isEmpty()) {
             LOG.warning(
                     "--trusted-ca-file verifies only the targets of --discovery-srv; clients must verify the members");
         }
@@ -88,15 +90,21 @@ final class ProxyProgram {
             var url = new PeerUrl("http", address.host(), address.port());
             endpoints.add(new TcpProxy.Endpoint(url, endpoint.priority(), endpoint.weight()));
         }
-        return new TcpProxy(eventLoops, listen, endpoints, flags.duration("retry-delay"));
+        return new TcpProxy(eventLoops, listen, endpoints, flags.get(ProxySetting.RETRY_DELAY));
     }
 
     static GrpcProxy grpcProxy(Outcome.Proxy command, EventLoops eventLoops, Consumer<Throwable> fatal)
             throws IOException {
         var flags = command.settings();
         var listen = listenAddress(command);
-        var identity =
-                new Config.Tls(flags.text("cert"), flags.text("key"), "", flags.text("cacert"), "", false, false);
+        var identity = new Config.Tls(
+                flags.get(ProxySetting.CERT),
+                flags.get(ProxySetting.KEY),
+                "",
+                flags.get(ProxySetting.CACERT),
+                "",
+                false,
+                false);
         var endpoints = ProxyEndpoints.of(flags, identity, listen, eventLoops).stream()
                 .map(endpoint -> endpoint.address().text())
                 .toList();

@@ -1,6 +1,8 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.TlsSide;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.TlsPolicy;
@@ -15,13 +17,15 @@ final class TlsSettings {
     static TlsPolicy policy(Config config) throws IOException {
         var settings = config.settings();
         return TlsPolicy.of(
-                config.security().cipherSuites(), settings.text("tls-min-version"), settings.text("tls-max-version"));
+                config.security().cipherSuites(),
+                settings.get(MemberSetting.TLS_MIN_VERSION),
+                settings.get(MemberSetting.TLS_MAX_VERSION));
     }
 
     static AllowedNames clientNames(Config config) throws IOException {
         return names(
-                config.settings().list("client-cert-allowed-cn"),
-                config.settings().list("client-cert-allowed-hostname"));
+                config.settings().get(MemberSetting.CLIENT_CERT_ALLOWED_CN),
+                config.settings().get(TlsSide.CLIENT.allowedHostname));
     }
 
     /// Returns the allowed peer names. etcd 3.3 reads the common name flag as one name, which may contain commas,
@@ -32,7 +36,7 @@ final class TlsSettings {
         commonNames.add(flag);
         return names(
                 commonNames.stream().filter(name -> !name.isEmpty()).distinct().toList(),
-                config.settings().list("peer-cert-allowed-hostname"));
+                config.settings().get(TlsSide.PEER.allowedHostname));
     }
 
     private static AllowedNames names(List<String> commonNames, List<String> hostnames) throws IOException {
@@ -61,11 +65,9 @@ final class TlsSettings {
 
     /// Returns the TLS settings for outgoing connections, with the separate client certificate if one is
     /// configured.
-    ///
-    /// @param prefix the flag prefix, either `peer-` or empty
-    static Config.Tls outgoing(Config config, String prefix, Config.Tls side) throws IOException {
-        var certificate = config.settings().text(prefix + "client-cert-file");
-        var key = config.settings().text(prefix + "client-key-file");
+    static Config.Tls outgoing(Config config, TlsSide flags, Config.Tls side) throws IOException {
+        var certificate = config.settings().get(flags.clientCertFile);
+        var key = config.settings().get(flags.clientKeyFile);
         if (side.auto() || side.isEmpty() || (certificate.isEmpty() && key.isEmpty())) {
             return side;
         }

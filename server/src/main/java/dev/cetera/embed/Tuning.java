@@ -1,6 +1,7 @@
 package dev.cetera.embed;
 
 import dev.cetera.auth.Bcrypt;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.MemoryLockingDisk;
@@ -17,11 +18,11 @@ record Tuning(Settings settings) {
 
     Disk disk(Disk real) {
         var disk = real;
-        if (settings.bool("unsafe-no-fsync")) {
+        if (settings.get(MemberSetting.UNSAFE_NO_FSYNC)) {
             LOG.warning("--unsafe-no-fsync is set: a power loss or kernel crash will lose or corrupt data");
             disk = new UnsyncedDisk(disk);
         }
-        if (settings.bool("memory-mlock")) {
+        if (settings.get(MemberSetting.MEMORY_MLOCK)) {
             disk = new MemoryLockingDisk(
                     disk,
                     why -> LOG.warning("--memory-mlock: failed to lock the backend in memory (" + why.getMessage()
@@ -32,12 +33,12 @@ record Tuning(Settings settings) {
 
     NodeEnvironment environment(NodeEnvironment defaults) {
         var tuned = defaults.withHashing(new Bcrypt(bcryptCost(), new SecureRandom()));
-        long catchUp = settings.number("snapshot-catchup-entries");
+        long catchUp = settings.get(MemberSetting.SNAPSHOT_CATCHUP_ENTRIES);
         if (catchUp != 0) { // as in etcd, 0 selects the default; a negative number is a huge unsigned one
             long entries = catchUp < 0 ? Integer.MAX_VALUE : Math.min(catchUp, Integer.MAX_VALUE);
             tuned = tuned.withLogLimits(tuned.logLimits().withCatchUpEntries(entries));
         }
-        long batch = settings.number("compaction-batch-limit");
+        long batch = settings.get(MemberSetting.COMPACTION_BATCH_LIMIT);
         if (batch > 0) {
             var limits = tuned.sizes();
             var store = limits.state().store().withCompactedRevisions(Math.clamp(batch, 1, Integer.MAX_VALUE));
@@ -47,7 +48,7 @@ record Tuning(Settings settings) {
     }
 
     private int bcryptCost() {
-        long cost = settings.number("bcrypt-cost");
+        long cost = settings.get(MemberSetting.BCRYPT_COST);
         if (cost >= MIN_BCRYPT_COST && cost <= MAX_BCRYPT_COST) {
             return (int) cost;
         }

@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.discovery.Discovery;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
@@ -33,16 +34,16 @@ final class V2ProxyStep {
             LOG.notice("the server is already initialized as " + role + " before, starting as etcd " + role + "...");
             return proxy;
         }
-        return !config.settings().text("proxy").equals("off");
+        return !config.settings().get(MemberSetting.PROXY).equals("off");
     }
 
     /// Returns whether a member falls back to a proxy if the cluster at its discovery URL is full. Releases without
     /// a v2 proxy exit instead, unless the flag is set explicitly.
     static boolean isFallback(Config config) {
         var settings = config.settings();
-        return !settings.text("discovery").isEmpty()
-                && settings.text("discovery-fallback").equals("proxy")
-                && (settings.isSet("discovery-fallback")
+        return !settings.get(MemberSetting.DISCOVERY).isEmpty()
+                && settings.get(MemberSetting.DISCOVERY_FALLBACK).equals("proxy")
+                && (settings.isSet(MemberSetting.DISCOVERY_FALLBACK)
                         || Feature.V2_PROXY_FALLBACK.in(DiskMember.estimateRelease(config)));
     }
 

@@ -51,9 +51,9 @@ final class FlagReferenceTest {
         out.append(
                 "\n## Feature gates\n\n`AllAlpha` sets the gates that are off by default, and `AllBeta` the others.\n");
         out.append("\n| Gate | Default | Description |\n|---|---|---|\n");
-        for (var gate : FeatureGate.ALL) {
-            var ignored = gate.serving() == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
-            out.append("| `" + gate.name() + "` | `" + gate.beta() + "` | " + gate.help() + ignored + " |\n");
+        for (var gate : FeatureGate.values()) {
+            var ignored = gate.serving == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
+            out.append("| `" + gate.gateName + "` | `" + gate.beta + "` | " + gate.help + ignored + " |\n");
         }
         out.append("\n## Obsolete\n\nThese flags of old etcd releases are ignored with a warning:\n\n");
         hidden.stream()

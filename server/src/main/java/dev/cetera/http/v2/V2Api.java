@@ -2,6 +2,7 @@ package dev.cetera.http.v2;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
@@ -22,7 +23,6 @@ public final class V2Api {
     static final String INTERNAL_ERROR = "Internal Server Error";
 
     private static final Log LOG = Log.of("etcdserver/api/v2http");
-    private static final String FLAG = "enable-v2";
     private static final String USERS = "/v2/auth/users";
     private static final String ROLES = "/v2/auth/roles";
 
@@ -52,8 +52,9 @@ public final class V2Api {
     /// @param certificatesNameUsers whether `--client-cert-auth` is set
     public V2Api(Node node, Settings settings, boolean certificatesNameUsers, V2Metrics metrics, TimeSource time) {
         this.node = node;
-        this.enabled = settings.bool(FLAG) && settings.text("v2-deprecation").equals("not-yet");
-        this.explicit = settings.isSet(FLAG);
+        this.enabled = settings.get(MemberSetting.ENABLE_V2)
+                && settings.get(MemberSetting.V2_DEPRECATION).equals("not-yet");
+        this.explicit = settings.isSet(MemberSetting.ENABLE_V2);
         this.certificatesNameUsers = certificatesNameUsers;
         var authKeys = new AuthKeys(node);
         var passwords = new Passwords(node);

@@ -7,6 +7,7 @@ import dev.cetera.apply.ReleaseSource;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.MembershipRefusal;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
@@ -214,7 +215,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.pendingSnapshots = pendingSnapshots;
         this.readiness = readiness;
         this.snapshotBytes = logLimits.snapshotBytes();
-        long batchLimit = config.settings().number("backend-batch-limit");
+        long batchLimit = config.settings().get(MemberSetting.BACKEND_BATCH_LIMIT);
         this.commitAtChanges = batchLimit > 0 ? batchLimit : COMMIT_AT_CHANGES;
         this.slowRequests = new SlowRequestLogger(config.slowApplyNanos());
         this.commitAtBytes = logLimits.pendingBytes() / 4;

@@ -10,6 +10,8 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
@@ -211,7 +213,7 @@ public final class Bootstrap {
         var wal = opened(Wal.create(disk, config.logDir(), metadata, environment.walOptions()));
         var v2Store = new V2Store();
         var machine =
-                machine(backend, v2Store, new Members(v2Store, config.settings().number("max-learners")));
+                machine(backend, v2Store, new Members(v2Store, config.settings().get(MemberSetting.MAX_LEARNERS)));
         return new Result(
                 initialState.memberId(),
                 initialState.clusterId(),
@@ -261,7 +263,7 @@ public final class Bootstrap {
         var valid = new HashSet<>(Wal.validSnapshots(disk, config.logDir()));
         var snapshot = snapshots.newest(meta -> valid.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
         var v2Store = new V2Store();
-        var members = new Members(v2Store, config.settings().number("max-learners"));
+        var members = new Members(v2Store, config.settings().get(MemberSetting.MAX_LEARNERS));
         if (snapshot != null) {
             recoverV2Store(snapshot, v2Store, members);
         } else if (!disk.exists(config.backendFile())) {
@@ -503,8 +505,8 @@ public final class Bootstrap {
                 config.effectiveQuotaBytes(),
                 Releases.NEWEST,
                 credentialProviders,
-                limits.withLeases(
-                        limits.leases().withPersistCheckpoints(config.settings().gate("LeaseCheckpointPersist"))),
+                limits.withLeases(limits.leases()
+                        .withPersistCheckpoints(FeatureGate.LEASE_CHECKPOINT_PERSIST.isOn(config.settings()))),
                 watchers);
     }
 }

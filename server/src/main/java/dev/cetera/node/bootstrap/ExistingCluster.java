@@ -4,6 +4,7 @@ import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
@@ -50,7 +51,7 @@ final class ExistingCluster {
                 .filter(member -> member.name().equals(config.name()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("checked: the local name is among them"));
-        if (config.settings().bool("strict-join-check")) {
+        if (config.settings().get(MemberSetting.STRICT_JOIN_CHECK)) {
             checkNeverStarted(own.id(), view);
         }
         var version = compatibleVersion(members, own.id());

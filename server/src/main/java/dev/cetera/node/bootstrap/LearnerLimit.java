@@ -1,6 +1,7 @@
 package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.Member;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.version.Feature;
@@ -18,7 +19,7 @@ final class LearnerLimit {
     /// @throws StartException if the cluster has more learners than this member allows
     static void check(MemberConfig config, List<Member> members, @Nullable Version clusterVersion)
             throws StartException {
-        long limit = config.settings().number("max-learners");
+        long limit = config.settings().get(MemberSetting.MAX_LEARNERS);
         long learners = members.stream().filter(Member::learner).count();
         if (Feature.CONFIGURABLE_LEARNER_LIMIT.in(clusterVersion) && learners > limit) {
             throw new StartException("membership: too many learner members in cluster (it has " + learners

@@ -1,6 +1,7 @@
 package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.Members;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.logs.Log;
@@ -30,8 +31,8 @@ final class V2Deprecation {
     ///
     /// @throws StartException if it conflicts with `--enable-v2`
     V2Deprecation(Settings settings) throws StartException {
-        flag = settings.text("v2-deprecation");
-        if (!flag.equals(NOT_YET) && settings.isSet("enable-v2") && settings.bool("enable-v2")) {
+        flag = settings.get(MemberSetting.V2_DEPRECATION);
+        if (!flag.equals(NOT_YET) && settings.isSet(MemberSetting.ENABLE_V2) && settings.get(MemberSetting.ENABLE_V2)) {
             throw new StartException("--enable-v2 and --v2-deprecation=" + flag + " are mutually exclusive");
         }
     }

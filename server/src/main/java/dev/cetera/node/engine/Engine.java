@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
+import dev.cetera.config.FeatureGate;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFullException;
@@ -199,7 +200,7 @@ public final class Engine implements RaftReceiver {
                 this::resumeApplying);
         this.divergenceCheck = new DivergenceCheck(
                 memberId, members::now, this::progress, this::linearize, transport, peerClient, time);
-        this.checksDivergence = config.settings().gate("DivergenceCheck");
+        this.checksDivergence = FeatureGate.DIVERGENCE_CHECK.isOn(config.settings());
         this.proposer =
                 new Proposer(config, memberId, time, ids, machine, loops::raft, this::isBehind, this::usableVersion);
         this.timeoutClassifier =

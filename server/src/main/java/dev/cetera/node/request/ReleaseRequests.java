@@ -6,6 +6,7 @@ import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.auth.Authorization;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
@@ -91,7 +92,7 @@ final class ReleaseRequests {
     private List<String> warnings(Version from, Version to, boolean hasV2Content) {
         boolean losesV2Api = Feature.V2_API_BY_DEFAULT.in(from)
                 && !Feature.V2_API_BY_DEFAULT.in(to)
-                && !engine.config().settings().isSet("enable-v2");
+                && !engine.config().settings().isSet(MemberSetting.ENABLE_V2);
         return hasV2Content && losesV2Api
                 ? List.of("the v2 store has keys, and release " + to.shortText()
                         + " serves them only on members that were started with --enable-v2")

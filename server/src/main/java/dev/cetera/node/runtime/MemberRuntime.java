@@ -1,6 +1,9 @@
 package dev.cetera.node.runtime;
 
 import dev.cetera.apply.StateMemory;
+import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Setting;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
@@ -18,6 +21,7 @@ import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -91,7 +95,7 @@ public final class MemberRuntime implements AutoCloseable {
 
     private MemberRuntime(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around)
             throws IOException {
-        long pauseMillis = millis(config, "compaction-sleep-interval", COMPACTION_PAUSE_MILLIS);
+        long pauseMillis = millis(config, MemberSetting.COMPACTION_SLEEP_INTERVAL, COMPACTION_PAUSE_MILLIS);
         this.engine = Engine.open(
                 disk,
                 config,
@@ -111,7 +115,7 @@ public final class MemberRuntime implements AutoCloseable {
         engine.loops().forEach(Loop::start);
         engine.tick();
         scheduler.every(new CoalescingTicker(engine::tick, engine.time(), config.tickMillis()), config.tickMillis());
-        scheduler.every(engine::commit, millis(config, "backend-batch-interval", COMMIT_MILLIS));
+        scheduler.every(engine::commit, millis(config, MemberSetting.BACKEND_BATCH_INTERVAL, COMMIT_MILLIS));
         scheduler.every(engine::sweep, SWEEP_MILLIS);
         scheduler.every(engine::purge, PURGE_MILLIS);
         scheduler.every(membershipCheck::round, MembershipCheck.ROUND_MILLIS);
@@ -121,20 +125,20 @@ public final class MemberRuntime implements AutoCloseable {
             LOG.info("enabled corruption checking with " + GoDuration.text(checkNanos) + " interval");
             scheduler.every(check::round, Math.max(1, TimeUnit.NANOSECONDS.toMillis(checkNanos)));
         }
-        if (config.settings().gate("CompactHashCheck")) {
+        if (FeatureGate.COMPACT_HASH_CHECK.isOn(config.settings())) {
             scheduler.every(
                     check::compactionRound,
                     Math.max(
                             1,
                             config.settings()
-                                    .duration("compact-hash-check-time")
+                                    .get(MemberSetting.COMPACT_HASH_CHECK_TIME)
                                     .toMillis()));
         }
     }
 
     /// Returns the value of a duration flag, or `fallback` if it is 0.
-    private static long millis(MemberConfig config, String flag, long fallback) {
-        var given = config.settings().duration(flag);
+    private static long millis(MemberConfig config, Setting<Duration> flag, long fallback) {
+        var given = config.settings().get(flag);
         return given.isPositive() ? Math.max(1, given.toMillis()) : fallback;
     }
 

@@ -1,6 +1,7 @@
 package dev.cetera.node.runtime;
 
 import dev.cetera.apply.StateMachine;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.logs.Log;
@@ -14,7 +15,7 @@ final class StartupMaintenance {
     private StartupMaintenance() {}
 
     static void run(StateMachine machine, Settings settings) throws IOException {
-        defragment(machine.backend(), settings.number("bootstrap-defrag-threshold-megabytes"));
+        defragment(machine.backend(), settings.get(MemberSetting.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES));
     }
 
     private static void defragment(Backend backend, long thresholdMegabytes) throws IOException {

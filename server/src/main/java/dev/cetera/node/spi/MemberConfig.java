@@ -2,6 +2,7 @@ package dev.cetera.node.spi;
 
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.config.Retention;
 import dev.cetera.config.Settings;
@@ -145,7 +146,7 @@ public record MemberConfig(
 
     /// Returns the release of a cluster that this member bootstraps.
     public Version initialRelease() {
-        return Objects.requireNonNull(Releases.named(settings.text("initial-cluster-release")));
+        return Objects.requireNonNull(Releases.named(settings.get(MemberSetting.INITIAL_CLUSTER_RELEASE)));
     }
 
     /// Returns a copy with the defaults of a release for the flags that were not given.
@@ -175,7 +176,7 @@ public record MemberConfig(
 
     /// Returns the duration above which an apply or a read is logged as slow.
     public long slowApplyNanos() {
-        return settings.positiveNanos("warning-apply-duration");
+        return settings.positiveNanos(MemberSetting.WARNING_APPLY_DURATION);
     }
 
     public Path memberDir() {

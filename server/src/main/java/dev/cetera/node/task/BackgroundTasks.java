@@ -2,6 +2,8 @@ package dev.cetera.node.task;
 
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Membership;
+import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.apply.AppliedIndexWaiters;
@@ -58,7 +60,7 @@ public final class BackgroundTasks {
                 machine.leases(),
                 proposer,
                 machine.members()::now,
-                config.settings().gate("LeaseCheckpoint"));
+                FeatureGate.LEASE_CHECKPOINT.isOn(config.settings()));
         this.leaseRenewer =
                 new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize, around.meters());
         this.leaderForwarder =
@@ -90,7 +92,7 @@ public final class BackgroundTasks {
                 proposer,
                 linearize,
                 around.release(),
-                config.settings().duration("downgrade-check-time").toNanos());
+                config.settings().get(MemberSetting.DOWNGRADE_CHECK_TIME).toNanos());
         this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
     }
 

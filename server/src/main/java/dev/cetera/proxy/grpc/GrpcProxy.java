@@ -2,6 +2,7 @@ package dev.cetera.proxy.grpc;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.config.Config;
+import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.config.Url;
 import dev.cetera.http.BodyAdmissionHandler;
@@ -74,32 +75,32 @@ public final class GrpcProxy implements AutoCloseable {
             var security = security(flags, listen);
             var members = new MemberConnections(flags, endpoints, maxSendBytes(flags));
             shutdown.push(members::close);
-            var namespace = new Namespace(ByteString.copyFromUtf8(flags.text("namespace")));
-            var advertised = flags.text("advertise-client-url");
+            var namespace = new Namespace(ByteString.copyFromUtf8(flags.get(ProxySetting.NAMESPACE)));
+            var advertised = flags.get(ProxySetting.ADVERTISE_CLIENT_URL);
             var registration = advertised.isEmpty()
                     ? null
                     : new Registration(
                             members.upstream,
                             namespace,
                             advertised,
-                            flags.text("resolver-prefix"),
-                            flags.number("resolver-ttl"));
+                            flags.get(ProxySetting.RESOLVER_PREFIX),
+                            flags.get(ProxySetting.RESOLVER_TTL));
             var options = new ProxyServices.Options(
                     namespace,
                     maxRequestBytes(flags),
                     watchLimits,
-                    flags.bool("experimental-serializable-ordering"),
-                    flags.bool("experimental-enable-grpc-logging"));
+                    flags.get(ProxySetting.EXPERIMENTAL_SERIALIZABLE_ORDERING),
+                    flags.get(ProxySetting.EXPERIMENTAL_ENABLE_GRPC_LOGGING));
             var services = new ProxyServices(members.upstream, options, registration, metrics, fatal);
             shutdown.push(services::close);
 
             var routes = routes(members, metrics);
             var listener = bind(eventLoops, listen, security, flags, metrics);
             shutdown.push(listener::close);
-            for (var url : flags.urls("metrics-addr")) {
+            for (var url : flags.get(ProxySetting.METRICS_ADDR)) {
                 serveMetrics(eventLoops, url, security, routes);
             }
-            listener.serve(services, flags.bool("enable-pprof") ? OpsRoutes.withPprof(routes) : routes);
+            listener.serve(services, flags.get(ProxySetting.ENABLE_PPROF) ? OpsRoutes.withPprof(routes) : routes);
             address = listener.addresses().getFirst();
             if (registration != null) {
                 registration.start();
@@ -113,7 +114,7 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     private static int maxSendBytes(Settings flags) {
-        long bytes = flags.number("max-send-bytes");
+        long bytes = flags.get(ProxySetting.MAX_SEND_BYTES);
         return bytes == 0 ? CLIENT_SEND_BYTES : (int) Math.min(bytes, MAX_SEND_BYTES);
     }
 
@@ -122,22 +123,24 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     private static ListenerSecurity security(Settings flags, InetSocketAddress listen) throws IOException {
-        var trusted = flags.text("trusted-ca-file");
+        var trusted = flags.get(ProxySetting.TRUSTED_CA_FILE);
         var policy = TlsPolicy.of(
-                flags.list("listen-cipher-suites"), flags.text("tls-min-version"), flags.text("tls-max-version"));
+                flags.get(ProxySetting.LISTEN_CIPHER_SUITES),
+                flags.get(ProxySetting.TLS_MIN_VERSION),
+                flags.get(ProxySetting.TLS_MAX_VERSION));
         var side = new Config.Tls(
-                flags.text("cert-file"),
-                flags.text("key-file"),
+                flags.get(ProxySetting.CERT_FILE),
+                flags.get(ProxySetting.KEY_FILE),
                 "",
                 trusted,
-                flags.text("client-crl-file"),
+                flags.get(ProxySetting.CLIENT_CRL_FILE),
                 !trusted.isEmpty(),
                 false);
-        if (side.isEmpty() && flags.bool("auto-tls")) {
+        if (side.isEmpty() && flags.get(ProxySetting.AUTO_TLS)) {
             side = SelfSigned.in(
-                    Path.of(flags.text("data-dir"), "fixtures", "proxy"),
+                    Path.of(flags.get(ProxySetting.DATA_DIR), "fixtures", "proxy"),
                     List.of(listen.getHostString()),
-                    flags.number("self-signed-cert-validity"));
+                    flags.get(ProxySetting.SELF_SIGNED_CERT_VALIDITY));
         }
         return side.isEmpty()
                 ? ListenerSecurity.NONE
@@ -161,19 +164,19 @@ public final class GrpcProxy implements AutoCloseable {
             Settings flags,
             GrpcProxyMetrics metrics)
             throws IOException {
-        long maxStreams = flags.number("max-concurrent-streams");
+        long maxStreams = flags.get(ProxySetting.MAX_CONCURRENT_STREAMS);
         var options = new ListenOptions(
                 ListenOptions.Serves.BOTH,
                 false,
                 maxStreams <= 0 ? Integer.MAX_VALUE : Math.clamp(maxStreams, 1, Integer.MAX_VALUE));
         return MuxListener.forClients(
                 eventLoops,
-                List.of(new MuxListener.Address(listen, flags.text("listen-addr"), security, options)),
+                List.of(new MuxListener.Address(listen, flags.get(ProxySetting.LISTEN_ADDR), security, options)),
                 maxRequestBytes(flags),
                 new Config.KeepAlive(
-                        flags.duration("grpc-keepalive-min-time").toNanos(),
-                        flags.duration("grpc-keepalive-interval").toNanos(),
-                        flags.duration("grpc-keepalive-timeout").toNanos()),
+                        flags.get(ProxySetting.GRPC_KEEPALIVE_MIN_TIME).toNanos(),
+                        flags.get(ProxySetting.GRPC_KEEPALIVE_INTERVAL).toNanos(),
+                        flags.get(ProxySetting.GRPC_KEEPALIVE_TIMEOUT).toNanos()),
                 new MuxListener.Traffic(metrics.receivedBytes, metrics.sentBytes),
                 () -> List.of(new BodyAdmissionHandler(eventLoops.clientMemory())),
                 ConnectionTimeouts.DEFAULT);

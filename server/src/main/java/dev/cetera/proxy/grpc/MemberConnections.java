@@ -12,6 +12,7 @@ import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.client.transport.Transport;
 import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.golang.GoJson;
 import dev.cetera.http.Response;
@@ -59,8 +60,10 @@ final class MemberConnections implements AutoCloseable {
 
     /// @throws IllegalArgumentException if an endpoint or a TLS file is invalid
     MemberConnections(Settings flags, List<String> endpoints, int maxSendBytes) {
-        var probeInterval = flags.duration("dial-keepalive-time");
-        long maxReceiveBytes = flags.number("max-recv-bytes") == 0 ? Integer.MAX_VALUE : flags.number("max-recv-bytes");
+        var probeInterval = flags.get(ProxySetting.DIAL_KEEPALIVE_TIME);
+        long maxReceiveBytes = flags.get(ProxySetting.MAX_RECV_BYTES) == 0
+                ? Integer.MAX_VALUE
+                : flags.get(ProxySetting.MAX_RECV_BYTES);
         var tls = tls(flags);
         encrypted = tls != null
                 || endpoints.stream()
@@ -74,8 +77,8 @@ final class MemberConnections implements AutoCloseable {
                 probeInterval.isZero() ? PROBE_INTERVAL : probeInterval,
                 probeInterval.isZero()
                         ? PROBE_TIMEOUT
-                        : Duration.ofNanos(flags.positiveNanos("dial-keepalive-timeout")),
-                flags.bool("permit-without-stream")
+                        : Duration.ofNanos(flags.positiveNanos(ProxySetting.DIAL_KEEPALIVE_TIMEOUT)),
+                flags.get(ProxySetting.PERMIT_WITHOUT_STREAM)
                         ? TransportConfig.Probing.ALL
                         : TransportConfig.Probing.WITH_OPEN_CALLS,
                 maxSendBytes,
@@ -84,7 +87,7 @@ final class MemberConnections implements AutoCloseable {
                 Map::of,
                 (_, _, _, _, _) -> {}));
         upstream = new Upstream(transport);
-        var syncInterval = flags.duration("endpoints-auto-sync-interval");
+        var syncInterval = flags.get(ProxySetting.ENDPOINTS_AUTO_SYNC_INTERVAL);
         if (syncInterval.isPositive()) {
             var _ = transport.every(this::sync, syncInterval.toNanos());
         }
@@ -105,9 +108,9 @@ final class MemberConnections implements AutoCloseable {
     }
 
     private static @Nullable SSLContext tls(Settings flags) {
-        var authorities = path(flags.text("cacert"));
-        var certificate = path(flags.text("cert"));
-        boolean unverified = flags.bool("insecure-skip-tls-verify");
+        var authorities = path(flags.get(ProxySetting.CACERT));
+        var certificate = path(flags.get(ProxySetting.CERT));
+        boolean unverified = flags.get(ProxySetting.INSECURE_SKIP_TLS_VERIFY);
         if (authorities == null && certificate == null && !unverified) {
             return null;
         }
@@ -115,7 +118,7 @@ final class MemberConnections implements AutoCloseable {
             requireNoCommonName(certificate.toString());
         }
         var checks = unverified ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL;
-        return TlsContexts.context(authorities, certificate, path(flags.text("key")), checks);
+        return TlsContexts.context(authorities, certificate, path(flags.get(ProxySetting.KEY)), checks);
     }
 
     private static @Nullable Path path(String text) {

@@ -1,6 +1,8 @@
 package dev.cetera.proxy.v2;
 
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Setting;
 import dev.cetera.golang.GoJson;
 import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
@@ -58,20 +60,20 @@ public final class HttpProxy implements AutoCloseable {
             throws IOException {
         var file = new ClusterFile(Path.of(config.dataDir()));
         var fetcher = new HttpPeerClient(eventLoops, tls.peers(), config.raft().electionMillis(), () -> 0);
-        var refreshInterval = millis(config, "proxy-refresh-interval");
+        var refreshInterval = millis(config, MemberSetting.PROXY_REFRESH_INTERVAL);
         var director = new Director(
                 url -> fetcher.members(url).thenApply(cluster -> cluster.members()),
                 peerUrls,
                 file,
-                millis(config, "proxy-failure-wait"),
+                millis(config, MemberSetting.PROXY_FAILURE_WAIT),
                 refreshInterval.compareTo(MIN_REFRESH_INTERVAL) < 0 ? MIN_REFRESH_INTERVAL : refreshInterval);
         var context = new ProxyContext(
                 director,
-                Dialer.withSystemResolver(eventLoops, tls.clients(), millis(config, "proxy-dial-timeout")),
-                config.settings().text("proxy").equals("readonly"),
+                Dialer.withSystemResolver(eventLoops, tls.clients(), millis(config, MemberSetting.PROXY_DIAL_TIMEOUT)),
+                config.settings().get(MemberSetting.PROXY).equals("readonly"),
                 "1.1 cetera-" + UUID.randomUUID(),
-                millis(config, "proxy-read-timeout"),
-                millis(config, "proxy-write-timeout"),
+                millis(config, MemberSetting.PROXY_READ_TIMEOUT),
+                millis(config, MemberSetting.PROXY_WRITE_TIMEOUT),
                 eventLoops.clientMemory().requests(),
                 new HttpProxyMetrics());
         var routes = routes(context);
@@ -99,8 +101,8 @@ public final class HttpProxy implements AutoCloseable {
         refresher = Thread.ofPlatform().name("proxy-refresh").daemon().start(director);
     }
 
-    private static Duration millis(Config config, String flag) {
-        long millis = config.settings().number(flag);
+    private static Duration millis(Config config, Setting<Long> flag) {
+        long millis = config.settings().get(flag);
         return Duration.ofMillis(millis < 0 ? MAX_MILLIS : Math.min(millis, MAX_MILLIS));
     }
 
