@@ -1,5 +1,6 @@
 package dev.cetera.console.service;
 
+import dev.cetera.prometheus.MemberMetrics.Sample;
 import java.util.Iterator;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -8,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The series that the console charts, from one response of a member's `/metrics`. Immutable once parsed.
 final class MetricsSample {
-    private static final Pattern LINE = Pattern.compile("(\\w+)(\\{.*})? ([-+.\\deE]+)( \\d+)?");
     private static final Pattern BOUND = Pattern.compile("le=\"(\\+Inf|[-+.\\deE]+)\"");
     private static final int MAX_BUCKETS = 200;
     private static final double QUANTILE = 0.99;
@@ -29,12 +29,8 @@ final class MetricsSample {
     /// Parses Prometheus' text format.
     MetricsSample(long millis, Iterator<String> lines) {
         this.millis = millis;
-        lines.forEachRemaining(line -> {
-            var found = LINE.matcher(line);
-            if (found.matches()) {
-                add(found.group(1), String.valueOf(found.group(2)), Double.parseDouble(found.group(3)));
-            }
-        });
+        lines.forEachRemaining(
+                line -> Sample.parse(line).ifPresent(found -> add(found.name(), found.labels(), found.value())));
     }
 
     private void add(String name, String labels, double value) {

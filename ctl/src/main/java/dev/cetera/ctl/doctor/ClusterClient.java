@@ -11,11 +11,13 @@ import dev.cetera.client.transport.ConnectFailures;
 import dev.cetera.ctl.doctor.MemberDiscovery.Members;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
+import dev.cetera.ctl.rpc.MemberHttp;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.prometheus.MemberMetrics;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.time.Duration;
@@ -138,7 +140,8 @@ final class ClusterClient implements AutoCloseable {
         } catch (IOException | IllegalArgumentException e) {
             return new Probe(endpoint, null, String.valueOf(e.getMessage()));
         }
-        var metrics = http.metrics(endpoint);
+        var response = http.get(endpoint, "/metrics");
+        var metrics = MemberMetrics.parse(response.status() == 200 ? response.body() : "", "etcd_", "cetera_");
         long id = status == null ? metrics.memberId() : status.getHeader().getMemberId();
         var members = status != null && status.getIsLearner() ? List.<Member>of() : members(endpoint);
         return new Probe(endpoint, new MemberState(id, "", endpoint, status, metrics, members), failure);

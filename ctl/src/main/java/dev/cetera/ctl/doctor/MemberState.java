@@ -2,6 +2,7 @@ package dev.cetera.ctl.doctor;
 
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.prometheus.MemberMetrics;
 import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,12 @@ import org.jspecify.annotations.Nullable;
 /// @param status null if the user lacks permission to request it; the accessors then fall back to the metrics
 /// @param members the member's view of the membership; empty if it returned none, as with a learner
 record MemberState(
-        long id, String name, String endpoint, @Nullable StatusResponse status, Metrics metrics, List<Member> members) {
+        long id,
+        String name,
+        String endpoint,
+        @Nullable StatusResponse status,
+        MemberMetrics metrics,
+        List<Member> members) {
     MemberState named(long memberId, String memberName) {
         return new MemberState(memberId, memberName, endpoint, status, metrics, members);
     }
@@ -22,11 +28,9 @@ record MemberState(
         if (status != null) {
             return Version.parse(status.getVersion());
         }
-        var prefix = "etcd_server_version{server_version=\"";
-        return metrics.samples().keySet().stream()
-                .filter(name -> name.startsWith(prefix))
+        return metrics.labelValues("etcd_server_version", "server_version").stream()
                 .findFirst()
-                .map(name -> Version.parse(name.substring(prefix.length()).replace("\"}", "")))
+                .map(version -> Version.parse(version))
                 .orElse(null);
     }
 

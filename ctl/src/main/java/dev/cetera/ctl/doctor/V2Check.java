@@ -3,6 +3,7 @@ package dev.cetera.ctl.doctor;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import dev.cetera.ctl.rpc.MemberHttp;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.List;

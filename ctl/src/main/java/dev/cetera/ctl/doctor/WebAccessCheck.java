@@ -1,5 +1,6 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.ctl.rpc.MemberHttp;
 import java.util.ArrayList;
 import java.util.List;
 

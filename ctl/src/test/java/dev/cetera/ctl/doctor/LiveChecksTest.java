@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.ctl.doctor.HashCheck.Hashed;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.mvcc.KvHash;
+import dev.cetera.prometheus.MemberMetrics;
 import dev.cetera.version.Releases;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,12 @@ final class LiveChecksTest {
 
     private static MemberState member(String name, StatusResponse.Builder status, String metrics, Member... members) {
         return new MemberState(
-                name.charAt(0), name, name + ":2379", status.build(), Metrics.parse(metrics), List.of(members));
+                name.charAt(0),
+                name,
+                name + ":2379",
+                status.build(),
+                MemberMetrics.parse(metrics, "etcd_", "cetera_"),
+                List.of(members));
     }
 
     private static Sample idle(MemberState member) {
@@ -66,7 +72,7 @@ final class LiveChecksTest {
 
     @Test
     void metricsReplaceAForbiddenStatus() {
-        var metrics = Metrics.parse("""
+        var metrics = MemberMetrics.parse("""
                 # TYPE etcd_server_has_leader gauge
                 etcd_server_has_leader 1
                 etcd_server_id{server_id="ffffffffffffffff"} 1
@@ -75,7 +81,7 @@ final class LiveChecksTest {
                 etcd_mvcc_db_total_size_in_bytes 9e+08
                 etcd_server_quota_backend_bytes 1e+09
                 etcd_other NaN
-                """);
+                """, "etcd_");
         var member = new MemberState(metrics.memberId(), "a", "a:2379", null, metrics, List.of());
         assertThat(member.id()).isEqualTo(-1);
         assertThat(member.release()).hasToString("3.4.45");

@@ -7,6 +7,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.prometheus.MemberMetrics;
 import dev.cetera.tls.ClientTls;
 import io.netty.handler.codec.http.HttpMethod;
 import java.util.List;
@@ -24,7 +25,7 @@ final class ProgressClient implements AutoCloseable {
     private static final int MAX_RESPONSE = 8 << 20;
 
     /// The largest integer that a metric, which is a double, represents exactly.
-    private static final double MAX_EXACT = 0x1p53;
+    private static final long MAX_EXACT = 1L << 53;
 
     private final PeerHttpClient peerPort;
     private final Function<ClientTls, PeerHttpClient> newClient;
@@ -87,29 +88,18 @@ final class ProgressClient implements AutoCloseable {
     }
 
     /// Parses the progress from etcd's metrics. A missing value is 0.
-    static Progress ofMetrics(Member member, String metrics) {
-        var lines = metrics.lines().filter(line -> line.startsWith("etcd_")).toList();
-        var prefix = "etcd_server_id{server_id=\"";
-        requireId(
-                member,
-                lines.stream()
-                        .filter(line -> line.startsWith(prefix))
-                        .map(line -> line.substring(prefix.length(), line.lastIndexOf('"')))
-                        .toList());
+    static Progress ofMetrics(Member member, String text) {
+        var metrics = MemberMetrics.parse(text, "etcd_");
+        requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
         return new Progress(
-                gauge(lines, "etcd_server_proposals_applied_total "),
-                gauge(lines, "etcd_debugging_mvcc_current_revision "),
-                gauge(lines, "etcd_debugging_auth_revision "));
+                gauge(metrics, "etcd_server_proposals_applied_total"),
+                gauge(metrics, "etcd_debugging_mvcc_current_revision"),
+                gauge(metrics, "etcd_debugging_auth_revision"));
     }
 
-    private static long gauge(List<String> lines, String prefix) {
-        for (var line : lines) {
-            if (line.startsWith(prefix)) {
-                double value = Double.parseDouble(line.substring(prefix.length()));
-                return value < MAX_EXACT ? (long) value : 0;
-            }
-        }
-        return 0;
+    private static long gauge(MemberMetrics metrics, String name) {
+        long value = metrics.value(name).orElse(0);
+        return value < MAX_EXACT ? value : 0;
     }
 
     private static Progress withStatus(Member member, Progress progress, JsonObject header) {

@@ -17,12 +17,14 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.ProgressBar;
 import dev.cetera.ctl.print.RangeEnds;
+import dev.cetera.ctl.rpc.MemberHttp;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.prometheus.MemberMetrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,8 +155,7 @@ public final class CheckCommands {
         var load = load(session);
         var prefix = emptyPrefix(session, "first");
         var latencySamples = new LatencySamples();
-        var memory = new MemberMemory(session.target());
-        double before = memory(session, memory, "before");
+        double before = memory(session, "before");
         session.say("Start data scale check for work load [" + load.pairs()
                 + " key-value pairs, 1024 bytes per key-value, " + load.clients() + " concurrent clients].");
         session.terminal().out().flush();
@@ -162,7 +163,7 @@ public final class CheckCommands {
         try (var bar = session.progress(ProgressBar.Visibility.AT_ONCE, load.pairs(), String::valueOf)) {
             loadGenerator.all(load.pairs(), () -> bar.add(1));
         }
-        double after = memory(session, memory, "after");
+        double after = memory(session, "after");
         cleanUp(session, prefix);
         var summary = latencySamples.summary(1);
         if (!summary.errors().isEmpty()) {
@@ -173,14 +174,20 @@ public final class CheckCommands {
         session.say("PASS: Approximate system memory used : " + megabytes + " MB.");
     }
 
-    private static double memory(Session session, MemberMemory memory, String when)
-            throws CommandException, InterruptedException {
-        try {
-            return memory.residentBytes();
-        } catch (IOException e) {
-            session.say(String.valueOf(e.getMessage()));
-            session.say("FAIL: Could not read process_resident_memory_bytes " + when + " the put operations.");
-            throw CommandException.told(ExitCode.ERROR);
+    /// Returns the resident memory of the first endpoint's process, in bytes.
+    private static double memory(Session session, String when)
+            throws CommandException, IOException, InterruptedException {
+        var metric = "process_resident_memory_bytes";
+        var target = session.target();
+        try (var http = MemberHttp.withDialTimeoutOnly(target)) {
+            var response = http.get(target.endpoints().getFirst(), "/metrics");
+            var bytes = MemberMetrics.parse(response.body(), metric).value(metric);
+            if (bytes.isEmpty()) {
+                session.say(response.status() == 0 ? response.failure() : "could not find: " + metric);
+                session.say("FAIL: Could not read " + metric + " " + when + " the put operations.");
+                throw CommandException.told(ExitCode.ERROR);
+            }
+            return (double) bytes.getAsLong();
         }
     }
 

@@ -1,10 +1,9 @@
-package dev.cetera.ctl.doctor;
+package dev.cetera.ctl.rpc;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.cetera.client.transport.EndpointAddress;
-import dev.cetera.ctl.rpc.Target;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -20,22 +19,26 @@ import java.util.concurrent.TimeoutException;
 /// Sends HTTP requests to the client ports of members, with a timeout and a response size limit. Thread-safe.
 ///
 /// `/health` must never be requested: older releases serve it by proposing a v2 entry, which crashes etcd 3.6.
-final class MemberHttp implements AutoCloseable {
+public final class MemberHttp implements AutoCloseable {
     private static final int MAX_BODY_BYTES = 4 << 20;
 
     private final boolean secure;
     private final Duration timeout;
+    private final int maxBodyBytes;
     private final HttpClient http;
 
     /// An HTTP response.
     ///
     /// @param status 0 if there was no response
     /// @param body truncated at the size limit
-    record Response(int status, String body) {
-        static final Response NONE = new Response(0, "");
+    /// @param failure why there was no response; empty otherwise
+    public record Response(int status, String body, String failure) {
+        private static Response none(String failure) {
+            return new Response(0, "", failure);
+        }
 
         /// Returns an empty object unless the request succeeded and the body is a JSON object.
-        JsonObject json() {
+        public JsonObject json() {
             try {
                 return status == 200 && JsonParser.parseString(body) instanceof JsonObject object
                         ? object
@@ -46,34 +49,39 @@ final class MemberHttp implements AutoCloseable {
         }
     }
 
-    MemberHttp(Target target, Duration timeout) {
+    public MemberHttp(Target target, Duration timeout) {
+        this(target, HttpClient.newBuilder(), timeout, MAX_BODY_BYTES);
+    }
+
+    /// Returns a client that limits only the time to connect, to the target's dial timeout.
+    public static MemberHttp withDialTimeoutOnly(Target target) {
+        var builder = HttpClient.newBuilder().connectTimeout(target.dialTimeout());
+        return new MemberHttp(target, builder, Duration.ofNanos(Long.MAX_VALUE), Integer.MAX_VALUE);
+    }
+
+    private MemberHttp(Target target, HttpClient.Builder builder, Duration timeout, int maxBodyBytes) {
         this.timeout = timeout;
+        this.maxBodyBytes = maxBodyBytes;
         var context = target.security();
-        var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
         if (context != null) {
             builder.sslContext(context);
         }
-        this.http = builder.build();
+        this.http = builder.version(HttpClient.Version.HTTP_1_1).build();
         this.secure = context != null;
     }
 
     /// Whether an endpoint is a TCP port with TLS.
-    boolean isSecure(String endpoint) {
+    public boolean isSecure(String endpoint) {
         var address = EndpointAddress.parse(endpoint);
         return secure && !address.cleartext() && !address.isSocketFile();
     }
 
-    Metrics metrics(String endpoint) throws InterruptedException {
-        var response = get(endpoint, "/metrics");
-        return response.status() == 200 ? Metrics.parse(response.body()) : Metrics.NONE;
-    }
-
-    Response get(String endpoint, String path) throws InterruptedException {
+    public Response get(String endpoint, String path) throws InterruptedException {
         return send(endpoint, path, HttpRequest.newBuilder());
     }
 
     /// Sends a cross-origin POST of the kind that browsers allow without a CORS preflight.
-    Response postFromForeignOrigin(String endpoint, String path, String body) throws InterruptedException {
+    public Response postFromForeignOrigin(String endpoint, String path, String body) throws InterruptedException {
         return send(
                 endpoint,
                 path,
@@ -86,16 +94,15 @@ final class MemberHttp implements AutoCloseable {
     private Response send(String endpoint, String path, HttpRequest.Builder builder) throws InterruptedException {
         var address = EndpointAddress.parse(endpoint);
         if (address.isSocketFile()) {
-            return Response.NONE;
+            return Response.none("fetch error: " + endpoint + " is a socket file");
         }
-        var scheme = isSecure(endpoint) ? "https://" : "http://";
+        var url = (isSecure(endpoint) ? "https://" : "http://") + address.authority() + path;
         HttpRequest request;
         try {
-            request =
-                    builder.uri(URI.create(scheme + address.authority() + path)).build();
-        } catch (IllegalArgumentException _) {
+            request = builder.uri(URI.create(url)).build();
+        } catch (IllegalArgumentException e) {
             // Java's URIs do not allow all host names, such as those with an underscore.
-            return Response.NONE;
+            return Response.none("fetch error: " + e.getMessage());
         }
         var result = new CompletableFuture<Response>();
         var pending = http.sendAsync(request, info -> {
@@ -103,20 +110,23 @@ final class MemberHttp implements AutoCloseable {
             return HttpResponse.BodySubscribers.ofByteArrayConsumer(chunk -> {
                 if (!result.isDone()) {
                     chunk.ifPresent(body::writeBytes);
-                    if (chunk.isEmpty() || body.size() >= MAX_BODY_BYTES) {
-                        result.complete(new Response(info.statusCode(), body.toString(StandardCharsets.UTF_8)));
+                    if (chunk.isEmpty() || body.size() >= maxBodyBytes) {
+                        result.complete(new Response(info.statusCode(), body.toString(StandardCharsets.UTF_8), ""));
                     }
                 }
             });
         });
         var _ = pending.exceptionally(failure -> {
-            result.complete(Response.NONE);
+            var cause = failure.getCause();
+            var message = cause == null ? failure.getMessage() : cause.getMessage();
+            result.complete(
+                    Response.none(message == null ? "fetch error: Get " + url + ": connection refused" : message));
             return null;
         });
         try {
             return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException _) {
-            return Response.NONE;
+            return Response.none("fetch error: Get " + url + ": timed out");
         } finally {
             pending.cancel(true);
         }
