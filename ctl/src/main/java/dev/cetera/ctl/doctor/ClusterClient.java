@@ -8,8 +8,6 @@ import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.client.transport.ConnectFailures;
-import dev.cetera.ctl.doctor.MemberDiscovery.Members;
-import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.MemberHttp;
 import dev.cetera.ctl.rpc.Rpc;
@@ -38,11 +36,6 @@ final class ClusterClient implements AutoCloseable {
     private static final Duration FIRST_ATTEMPT = Duration.ofMillis(500);
 
     private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
-    private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(250);
-
-    /// With [#SAMPLE_INTERVAL], enough for an election at the default timeout.
-    private static final int ELECTION_SAMPLES = 10;
-
     private static final int MAX_THREADS = 16;
 
     private final Target target;
@@ -184,56 +177,6 @@ final class ClusterClient implements AutoCloseable {
         } catch (RpcException _) {
             return List.of();
         }
-    }
-
-    /// Probes the members again after a pause. Repeats for up to the duration of an election while any member has
-    /// no leader or no majority responds. A member that stops responding is reported as unreachable and omitted.
-    List<Sample> sampleAgain(Members members, Findings findings) throws InterruptedException {
-        var samples = members.reached().stream()
-                .map(member -> new Sample(member, member))
-                .toList();
-        if (members.listed().size() == 1 && isSettled(samples, members)) {
-            return samples;
-        }
-        for (int round = 0; round < ELECTION_SAMPLES; round++) {
-            pause();
-            var probes = parallel(samples, sample -> probe(sample.first().endpoint()));
-            var next = new ArrayList<Sample>();
-            for (int i = 0; i < probes.size(); i++) {
-                var first = samples.get(i).first();
-                var state = probes.get(i).state();
-                if (state == null) {
-                    MemberDiscovery.unreachable(
-                            first.id(), first.name(), probes.get(i).failure(), findings);
-                } else {
-                    next.add(new Sample(first, state.named(first.id(), first.name())));
-                }
-            }
-            samples = next;
-            if (isSettled(samples, members)) {
-                break;
-            }
-        }
-        return samples;
-    }
-
-    /// Returns whether a majority responds and all responding members have a leader. The latter alone is not
-    /// enough, because a minority that has just lost quorum still reports a leader.
-    private static boolean isSettled(List<Sample> samples, Members members) {
-        var voters = members.listed().stream()
-                .filter(member -> !member.getIsLearner())
-                .map(Member::getID)
-                .toList();
-        long responding = samples.stream()
-                .filter(sample -> voters.contains(sample.last().id()))
-                .count();
-        return 2 * responding > voters.size()
-                && samples.stream().noneMatch(sample -> sample.last().lacksLeader());
-    }
-
-    /// Lets members apply the entries that were in flight during the previous requests.
-    static void pause() throws InterruptedException {
-        Thread.sleep(SAMPLE_INTERVAL);
     }
 
     /// Sends one request for each item concurrently, and returns the results in the order of the items.

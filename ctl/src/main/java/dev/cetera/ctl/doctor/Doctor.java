@@ -37,7 +37,7 @@ public final class Doctor {
             var members = new MemberDiscovery(client, findings).discover();
             if (!members.reached().isEmpty()) {
                 var hashes = HashCheck.run(client, members.reached(), findings);
-                var samples = client.sampleAgain(members, findings);
+                var samples = MemberSampler.sampleAgain(client, members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);
                 ConsistencyChecks.run(samples, findings);
                 AlarmChecks.run(client, samples, hashes, findings);

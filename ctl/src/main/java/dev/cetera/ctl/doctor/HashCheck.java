@@ -73,7 +73,7 @@ final class HashCheck {
                     && hashes.stream().map(Hashed::hash).distinct().count() <= 1) {
                 break;
             }
-            ClusterClient.pause();
+            MemberSampler.pause();
         }
         compare(hashes, findings);
         var byId = new HashMap<Long, KvHash>();
