@@ -256,6 +256,30 @@ class OfflineTest {
                 .isEqualTo(new CommandResult(1, "failed to transform keys\n", "Error: exit status 3\n"));
     }
 
+    @Test
+    void aTransformersTruncatedOrOversizedOutputMigratesNothing() throws IOException {
+        log("m", set("/a", "1"), set("/late", "5"));
+        var truncated = "the transformer's output ends in the middle of a key-value";
+        assertTransformerFails("\\005\\0", truncated);
+        assertTransformerFails("\\005\\0\\0\\0\\0\\0\\0\\0\\012\\001k", truncated);
+        assertTransformerFails(
+                "\\001\\0\\0\\020\\0\\0\\0\\0",
+                "the transformer announced a key-value of 268435457 bytes; the limit is 268435456");
+        assertTransformerFails(
+                "\\377".repeat(8),
+                "the transformer announced a key-value of 18446744073709551615 bytes; the limit is 268435456");
+    }
+
+    /// Runs a transformer that writes one valid key-value, and then `tail` in the syntax of `printf`.
+    private void assertTransformerFails(String tail, String error) throws IOException {
+        var program = directory.resolve("transformer");
+        Files.writeString(program, "#!/bin/sh\nprintf '\\005\\0\\0\\0\\0\\0\\0\\0\\012\\001k\\030\\011" + tail + "'\n");
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m"), "--transformer", program.toString()))
+                .isEqualTo(new CommandResult(1, "failed to transform keys\n", "Error: " + error + "\n"));
+        assertThat(pairs(snap("m").resolve("db"))).isEmpty();
+    }
+
     // ---- snapshot restore and status ----
 
     private Path snapshot(int extra) throws IOException, NoSuchAlgorithmException {

@@ -112,7 +112,11 @@ final class KeyFiles {
         var found = BLOCK.matcher(pem);
         while (found.find()) {
             if (!found.group(1).equals(CURVE)) {
-                return new Block(found.group(1), Base64.getMimeDecoder().decode(found.group(2)));
+                try {
+                    return new Block(found.group(1), Base64.getMimeDecoder().decode(found.group(2)));
+                } catch (IllegalArgumentException malformed) {
+                    throw new GeneralSecurityException("the PEM block is not valid Base64", malformed);
+                }
             }
         }
         throw new GeneralSecurityException("the file contains no PEM-encoded key");

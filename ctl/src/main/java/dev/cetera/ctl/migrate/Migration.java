@@ -7,9 +7,8 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
 import dev.cetera.v2.V2Node;
-import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -22,6 +21,9 @@ import java.util.List;
 public record Migration(Backend backend, long upTo) {
     /// The version of every migrated key. The v2 store does not record how often a key has changed.
     private static final long VERSION = 1;
+
+    /// The size limit of a transformer's key-value: the largest value that the backend stores.
+    private static final int MAX_PAIR_BYTES = 256 << 20;
 
     /// Migrates each key unchanged. Directories have no v3 equivalent and are skipped.
     public void asTheyAre(List<V2Node> nodes) throws IOException {
@@ -44,25 +46,43 @@ public record Migration(Backend backend, long upTo) {
     /// key-values, each prefixed with its 8-byte little-endian length.
     public void madeBy(Process program, List<V2Node> nodes) throws IOException, InterruptedException {
         var writer = Thread.ofVirtual().name("transformer").start(() -> writeNodes(program.getOutputStream(), nodes));
-        try (var output = new DataInputStream(program.getInputStream())) {
-            var length = new byte[Long.BYTES];
-            while (true) {
-                try {
-                    output.readFully(length);
-                } catch (EOFException e) {
-                    break;
-                }
-                var size =
-                        ByteBuffer.wrap(length).order(ByteOrder.LITTLE_ENDIAN).getLong();
-                put(KeyValue.of(output.readNBytes(Math.toIntExact(size))));
-            }
+        boolean complete;
+        try (var output = program.getInputStream()) {
+            complete = readPairs(output);
+        } catch (IOException e) {
+            // Unlike Process.destroy, this does not wait for the writer to release the input stream.
+            program.toHandle().destroy();
+            throw e;
         }
         writer.join();
         int code = program.waitFor();
         if (code != 0) {
             throw new IOException("exit status " + code);
         }
+        if (!complete) {
+            throw new IOException("the transformer's output ends in the middle of a key-value");
+        }
         commit();
+    }
+
+    /// Puts the key-values of the transformer's output. Returns false if the last one is truncated.
+    private boolean readPairs(InputStream output) throws IOException {
+        while (true) {
+            var length = output.readNBytes(Long.BYTES);
+            if (length.length < Long.BYTES) {
+                return length.length == 0;
+            }
+            long size = ByteBuffer.wrap(length).order(ByteOrder.LITTLE_ENDIAN).getLong();
+            if (size < 0 || size > MAX_PAIR_BYTES) {
+                throw new IOException("the transformer announced a key-value of " + Long.toUnsignedString(size)
+                        + " bytes; the limit is " + MAX_PAIR_BYTES);
+            }
+            var pair = output.readNBytes((int) size);
+            if (pair.length < size) {
+                return false;
+            }
+            put(KeyValue.of(pair));
+        }
     }
 
     /// Writes the nodes to the transformer. If it exits early, its exit code reports the failure.
@@ -71,8 +91,8 @@ public record Migration(Backend backend, long upTo) {
             for (var node : nodes) {
                 program.write(json(node).getBytes(StandardCharsets.UTF_8));
             }
-        } catch (IOException e) {
-            Thread.currentThread().interrupt();
+        } catch (IOException _) {
+            // The transformer has closed its input.
         }
     }
 

@@ -4,6 +4,8 @@ import dev.cetera.lab.cluster.Program;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The configuration of a campaign. Immutable.
 ///
@@ -48,7 +50,12 @@ public record Settings(
 
     /// Returns the command that replays the round with the given seed.
     String again(long roundSeed) {
+        String disabled = Stream.of(Capability.values())
+                .filter(capability -> !means.contains(capability))
+                .map(Capability::name)
+                .collect(Collectors.joining(","));
         return "bin/lab campaign --seed " + roundSeed + " --members " + members + " --server " + program.name()
-                + " --round " + round.toSeconds() + " --election-timeout " + electionTimeout.toMillis();
+                + " --round " + round.toSeconds() + " --election-timeout " + electionTimeout.toMillis()
+                + (disabled.isEmpty() ? "" : " --without " + disabled);
     }
 }

@@ -46,7 +46,8 @@ public final class Footprint implements Callable<Integer> {
 
     @Option(
             names = "--overwrites",
-            description = "Number of overwriting puts, with ten compactions in between (default: ${DEFAULT-VALUE}).")
+            description = "Number of overwriting puts, with ten compactions in between; 0 skips them (default:"
+                    + " ${DEFAULT-VALUE}).")
     private int overwrites = 1_000_000;
 
     @Option(names = "--watchers", description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
@@ -108,7 +109,9 @@ public final class Footprint implements Callable<Integer> {
         void run() throws IOException, InterruptedException {
             empty();
             full();
-            overwritten();
+            if (overwrites > 0) {
+                overwritten();
+            }
             withWatchers();
             withIdleConnections();
             killed();
@@ -142,9 +145,9 @@ public final class Footprint implements Callable<Integer> {
                     Pauses.compact(connections.channel(0));
                 }
             }
-            addFigure("written to disk per put, bytes", (writtenBytes() - written) / (double) overwrites);
-            addFigure(
-                    "processor per put, us", (ProcessFigures.of(member.pid()).cpuNanos() - before) / 1e3 / overwrites);
+            double puts = 10.0 * writing.history();
+            addFigure("written to disk per put, bytes", (writtenBytes() - written) / puts);
+            addFigure("processor per put, us", (ProcessFigures.of(member.pid()).cpuNanos() - before) / 1e3 / puts);
             Stopwatch.pass(settle);
             addMemoryFigure("memory after the overwrites, MB");
             addFigure("file after the overwrites, MB", databaseBytes() / 1e6);

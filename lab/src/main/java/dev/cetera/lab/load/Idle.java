@@ -45,9 +45,12 @@ public final class Idle implements Callable<Integer> {
             member.terminate();
         }
         double restartAllSeconds = Stopwatch.seconds(() -> cluster.start(programs));
-        Member follower = cluster.others(cluster.leader()).getFirst();
-        follower.terminate();
-        double restartOneSeconds = Stopwatch.seconds(() -> follower.start(program));
+        // Restart a follower, unless the leader is the only member.
+        Member restarted = members == 1
+                ? cluster.leader()
+                : cluster.others(cluster.leader()).getFirst();
+        restarted.terminate();
+        double restartOneSeconds = Stopwatch.seconds(() -> restarted.start(program));
         List<Long> pids = cluster.members().stream().map(Member::pid).toList();
         long before = ProcessFigures.ofAll(pids).cpuNanos();
         long begin = System.nanoTime();

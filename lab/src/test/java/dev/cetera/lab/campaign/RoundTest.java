@@ -40,6 +40,11 @@ class RoundTest {
     }
 
     @Test
+    void theReplayCommandDisablesTheSameFaults() {
+        assertThat(settings().again(SEED)).endsWith(" --election-timeout 1000 --without DISKS,CLOCKS");
+    }
+
+    @Test
     void whateverEndsARoundIsToldAndKept() {
         fails();
         assertThat(directory.resolve("broken.txt")).content().contains("/nowhere/none");
