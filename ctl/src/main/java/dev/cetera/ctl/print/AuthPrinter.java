@@ -15,47 +15,47 @@ import java.util.stream.Collectors;
 public final class AuthPrinter {
     private AuthPrinter() {}
 
-    public static Printable status(AuthStatusResponse answer) {
-        return Printable.of(answer, out -> {
-            out.line("Authentication Status: " + answer.getEnabled());
-            out.line("AuthRevision: " + Long.toUnsignedString(answer.getAuthRevision()));
+    public static Printable status(AuthStatusResponse response) {
+        return Printable.of(response, out -> {
+            out.line("Authentication Status: " + response.getEnabled());
+            out.line("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
         });
     }
 
-    public static Printable user(String name, AuthUserGetResponse answer) {
-        return Printable.of(answer, out -> {
+    public static Printable user(String name, AuthUserGetResponse response) {
+        return Printable.of(response, out -> {
             out.line("User: " + name);
-            out.line(answer.getRolesList().stream()
+            out.line(response.getRolesList().stream()
                     .map(role -> " " + role)
                     .collect(Collectors.joining("", "Roles:", "")));
         });
     }
 
-    public static Printable users(AuthUserListResponse answer) {
-        return Printable.of(answer, out -> answer.getUsersList().forEach(out::line));
+    public static Printable users(AuthUserListResponse response) {
+        return Printable.of(response, out -> response.getUsersList().forEach(out::line));
     }
 
-    public static Printable roles(AuthRoleListResponse answer) {
-        return Printable.of(answer, out -> answer.getRolesList().forEach(out::line))
+    public static Printable roles(AuthRoleListResponse response) {
+        return Printable.of(response, out -> response.getRolesList().forEach(out::line))
                 .withFields(out -> {
-                    Printable.header(out, answer.getHeader());
-                    out.line(answer.getRolesList().stream()
+                    Printable.header(out, response.getHeader());
+                    out.line(response.getRolesList().stream()
                             .map(role -> " " + GoStrconv.quote(role))
                             .collect(Collectors.joining("", "\"Roles\" :", "")));
                 });
     }
 
-    public static Printable role(String name, AuthRoleGetResponse answer) {
-        return Printable.of(answer, out -> {
+    public static Printable role(String name, AuthRoleGetResponse response) {
+        return Printable.of(response, out -> {
                     out.line("Role " + name);
                     out.line("KV Read:");
-                    permissions(out, name, answer, Permission.Type.READ);
+                    permissions(out, name, response, Permission.Type.READ);
                     out.line("KV Write:");
-                    permissions(out, name, answer, Permission.Type.WRITE);
+                    permissions(out, name, response, Permission.Type.WRITE);
                 })
                 .withFields(out -> {
-                    Printable.header(out, answer.getHeader());
-                    for (var each : answer.getPermList()) {
+                    Printable.header(out, response.getHeader());
+                    for (var each : response.getPermList()) {
                         out.field("PermType", " " + each.getPermType().name());
                         out.field("Key", GoStrconv.quote(each.getKey()));
                         out.field("RangeEnd", GoStrconv.quote(each.getRangeEnd()));
@@ -63,11 +63,11 @@ public final class AuthPrinter {
                 });
     }
 
-    private static void permissions(Output out, String role, AuthRoleGetResponse answer, Permission.Type type) {
-        if (role.equals("root") && answer.getPermCount() == 0 && out.has(Feature.CTL_DETAILED_MESSAGES)) {
+    private static void permissions(Output out, String role, AuthRoleGetResponse response, Permission.Type type) {
+        if (role.equals("root") && response.getPermCount() == 0 && out.has(Feature.CTL_DETAILED_MESSAGES)) {
             out.line("\t[, <open ended>");
         }
-        for (var each : answer.getPermList()) {
+        for (var each : response.getPermList()) {
             if (each.getPermType() == type || each.getPermType() == Permission.Type.READWRITE) {
                 out.raw(ByteString.copyFromUtf8("\t").concat(span(each, out)).concat(ByteString.copyFromUtf8("\n")));
             }

@@ -18,36 +18,36 @@ import dev.cetera.version.Feature;
 public final class ClusterPrinter {
     private ClusterPrinter() {}
 
-    public static Printable added(MemberAddResponse answer, Output style) {
-        var role = answer.getMember().getIsLearner() && style.has(Feature.CTL_DETAILED_MESSAGES) ? " as learner" : "";
-        return changed(answer, answer.getHeader(), answer.getMember().getID(), "added" + role + " to", style);
+    public static Printable added(MemberAddResponse response, Output style) {
+        var role = response.getMember().getIsLearner() && style.has(Feature.CTL_DETAILED_MESSAGES) ? " as learner" : "";
+        return changed(response, response.getHeader(), response.getMember().getID(), "added" + role + " to", style);
     }
 
-    public static Printable removed(long id, MemberRemoveResponse answer, Output style) {
-        return changed(answer, answer.getHeader(), id, "removed from", style);
+    public static Printable removed(long id, MemberRemoveResponse response, Output style) {
+        return changed(response, response.getHeader(), id, "removed from", style);
     }
 
-    public static Printable updated(long id, MemberUpdateResponse answer, Output style) {
-        return changed(answer, answer.getHeader(), id, "updated in", style);
+    public static Printable updated(long id, MemberUpdateResponse response, Output style) {
+        return changed(response, response.getHeader(), id, "updated in", style);
     }
 
-    public static Printable promoted(long id, MemberPromoteResponse answer, Output style) {
-        return changed(answer, answer.getHeader(), id, "promoted in", style);
+    public static Printable promoted(long id, MemberPromoteResponse response, Output style) {
+        return changed(response, response.getHeader(), id, "promoted in", style);
     }
 
-    private static Printable changed(Message answer, ResponseHeader header, long id, String change, Output style) {
+    private static Printable changed(Message response, ResponseHeader header, long id, String change, Output style) {
         var text = "Member " + HexIds.padded(id) + " " + change + " cluster " + HexIds.padded(header.getClusterId());
-        return Printable.of(answer, out -> out.line(text))
-                .withJson(() -> json(answer, style, Feature.CTL_HEX_MEMBER_CHANGES));
+        return Printable.of(response, out -> out.line(text))
+                .withJson(() -> json(response, style, Feature.CTL_HEX_MEMBER_CHANGES));
     }
 
-    private static String json(Message answer, Output style, Feature hexIds) {
+    private static String json(Message response, Output style, Feature hexIds) {
         return (style.isHex(hexIds) ? JsonPrinter.withHexIds() : new JsonPrinter())
-                .message(answer)
+                .message(response)
                 .toString();
     }
 
-    public static Printable members(MemberListResponse answer, Output style) {
+    public static Printable members(MemberListResponse response, Output style) {
         boolean learners = style.has(Feature.CTL_LEARNER_COLUMNS);
         var table = new Columns<Member>()
                 .add("ID", member -> Long.toHexString(member.getID()))
@@ -56,13 +56,13 @@ public final class ClusterPrinter {
                 .add("Peer Addrs", member -> String.join(",", member.getPeerURLsList()))
                 .add("Client Addrs", member -> String.join(",", member.getClientURLsList()))
                 .addIf(learners, "Is Learner", Member::getIsLearner)
-                .table(answer.getMembersList());
-        return Printable.of(answer, out -> table.simple().forEach(out::line))
+                .table(response.getMembersList());
+        return Printable.of(response, out -> table.simple().forEach(out::line))
                 .withTable(table)
-                .withJson(() -> json(answer, style, Feature.CTL_HEX_MEMBER_LIST))
+                .withJson(() -> json(response, style, Feature.CTL_HEX_MEMBER_LIST))
                 .withFields(out -> {
-                    Printable.header(out, answer.getHeader());
-                    for (var member : answer.getMembersList()) {
+                    Printable.header(out, response.getHeader());
+                    for (var member : response.getMembersList()) {
                         out.idField("ID", member.getID());
                         out.field("Name", GoStrconv.quote(member.getName()));
                         member.getPeerURLsList().forEach(url -> out.field("PeerURL", GoStrconv.quote(url)));
@@ -76,26 +76,27 @@ public final class ClusterPrinter {
     }
 
     /// Formats the response to `downgrade validate`, `enable` or `cancel`, as named by `action`.
-    public static Printable downgrade(String action, DowngradeResponse answer) {
+    public static Printable downgrade(String action, DowngradeResponse response) {
         return Printable.of(
-                answer, out -> out.line("Downgrade " + action + " success, cluster version " + answer.getVersion()));
+                response,
+                out -> out.line("Downgrade " + action + " success, cluster version " + response.getVersion()));
     }
 
-    public static Printable movedLeader(long from, long to, MoveLeaderResponse answer) {
+    public static Printable movedLeader(long from, long to, MoveLeaderResponse response) {
         var text = "Leadership transferred from " + Long.toHexString(from) + " to " + Long.toHexString(to);
-        return Printable.of(answer, out -> out.line(text));
+        return Printable.of(response, out -> out.line(text));
     }
 
-    public static Printable alarms(AlarmResponse answer) {
+    public static Printable alarms(AlarmResponse response) {
         return Printable.of(
-                        answer,
-                        out -> answer.getAlarmsList()
+                        response,
+                        out -> response.getAlarmsList()
                                 .forEach(alarm -> out.line("memberID:"
                                         + Long.toUnsignedString(alarm.getMemberID()) + " alarm:"
                                         + alarm.getAlarm().name() + " ")))
                 .withFields(out -> {
-                    Printable.header(out, answer.getHeader());
-                    for (var alarm : answer.getAlarmsList()) {
+                    Printable.header(out, response.getHeader());
+                    for (var alarm : response.getAlarmsList()) {
                         out.idField("MemberID", alarm.getMemberID());
                         out.field("AlarmType", alarm.getAlarm().name());
                         out.line("");

@@ -74,43 +74,49 @@ public final class EndpointPrinter {
     }
 
     /// An endpoint's status response.
-    public record Status(String endpoint, StatusResponse answer) {}
+    public record Status(String endpoint, StatusResponse response) {}
 
     public static Printable status(List<Status> all, Output style) {
         boolean learners = style.has(Feature.CTL_LEARNER_COLUMNS);
         boolean storage = style.has(Feature.CTL_STORAGE_COLUMNS);
         var table = new Columns<Status>()
                 .add("endpoint", Status::endpoint)
-                .add("ID", each -> Long.toHexString(each.answer().getHeader().getMemberId()))
-                .add("version", each -> each.answer().getVersion())
-                .addIf(storage, "storage version", each -> each.answer().getStorageVersion())
-                .add("db size", each -> GoHumanize.bytes(each.answer().getDbSize()))
-                .addIf(storage, "in use", each -> GoHumanize.bytes(each.answer().getDbSizeInUse()))
-                .addIf(storage, "percentage not in use", each -> percentUnused(each.answer()) + "%")
-                .addIf(storage, "quota", each -> GoHumanize.bytes(each.answer().getDbSizeQuota()))
+                .add("ID", each -> Long.toHexString(each.response().getHeader().getMemberId()))
+                .add("version", each -> each.response().getVersion())
+                .addIf(storage, "storage version", each -> each.response().getStorageVersion())
+                .add("db size", each -> GoHumanize.bytes(each.response().getDbSize()))
+                .addIf(
+                        storage,
+                        "in use",
+                        each -> GoHumanize.bytes(each.response().getDbSizeInUse()))
+                .addIf(storage, "percentage not in use", each -> percentUnused(each.response()) + "%")
+                .addIf(
+                        storage,
+                        "quota",
+                        each -> GoHumanize.bytes(each.response().getDbSizeQuota()))
                 .add(
                         "is leader",
-                        each -> each.answer().getLeader()
-                                == each.answer().getHeader().getMemberId())
-                .addIf(learners, "is learner", each -> each.answer().getIsLearner())
-                .add("raft term", each -> Long.toUnsignedString(each.answer().getRaftTerm()))
-                .add("raft index", each -> Long.toUnsignedString(each.answer().getRaftIndex()))
+                        each -> each.response().getLeader()
+                                == each.response().getHeader().getMemberId())
+                .addIf(learners, "is learner", each -> each.response().getIsLearner())
+                .add("raft term", each -> Long.toUnsignedString(each.response().getRaftTerm()))
+                .add("raft index", each -> Long.toUnsignedString(each.response().getRaftIndex()))
                 .addIf(
                         learners,
                         "raft applied index",
-                        each -> Long.toUnsignedString(each.answer().getRaftAppliedIndex()))
+                        each -> Long.toUnsignedString(each.response().getRaftAppliedIndex()))
                 .addIf(
                         learners,
                         "errors",
-                        each -> String.join(", ", each.answer().getErrorsList()))
+                        each -> String.join(", ", each.response().getErrorsList()))
                 .addIf(
                         storage,
                         "downgrade target version",
-                        each -> each.answer().getDowngradeInfo().getTargetVersion())
+                        each -> each.response().getDowngradeInfo().getTargetVersion())
                 .addIf(
                         storage,
                         "downgrade enabled",
-                        each -> each.answer().getDowngradeInfo().getEnabled())
+                        each -> each.response().getDowngradeInfo().getEnabled())
                 .table(all);
         return new Printable(
                 out -> table.simple().forEach(out::line),
@@ -118,30 +124,30 @@ public final class EndpointPrinter {
                 table,
                 () -> all.stream()
                         .map(each -> json(
-                                each.endpoint(), "Status", storage ? each.answer() : withoutStorage(each.answer())))
+                                each.endpoint(), "Status", storage ? each.response() : withoutStorage(each.response())))
                         .collect(Collectors.joining(",", "[", "]")),
                 null);
     }
 
-    private static long percentUnused(StatusResponse answer) {
-        return answer.getDbSize() == 0 ? 0 : 100 - answer.getDbSizeInUse() * 100 / answer.getDbSize();
+    private static long percentUnused(StatusResponse response) {
+        return response.getDbSize() == 0 ? 0 : 100 - response.getDbSizeInUse() * 100 / response.getDbSize();
     }
 
-    private static StatusResponse withoutStorage(StatusResponse answer) {
-        return answer.toBuilder()
+    private static StatusResponse withoutStorage(StatusResponse response) {
+        return response.toBuilder()
                 .clearStorageVersion()
                 .clearDbSizeQuota()
                 .clearDowngradeInfo()
                 .build();
     }
 
-    private static String json(String endpoint, String name, Message answer) {
+    private static String json(String endpoint, String name, Message response) {
         return new JsonPrinter()
                 .open()
                 .name("Endpoint")
                 .text(endpoint)
                 .name(name)
-                .message(answer)
+                .message(response)
                 .close()
                 .toString();
     }
@@ -149,56 +155,57 @@ public final class EndpointPrinter {
     private static void fields(Output out, Status each) {
         boolean learners = out.has(Feature.CTL_LEARNER_COLUMNS);
         boolean storage = out.has(Feature.CTL_STORAGE_COLUMNS);
-        var answer = each.answer();
-        Printable.header(out, answer.getHeader());
-        out.field("Version", GoStrconv.quote(answer.getVersion()));
+        var response = each.response();
+        Printable.header(out, response.getHeader());
+        out.field("Version", GoStrconv.quote(response.getVersion()));
         if (storage) {
-            out.field("StorageVersion", GoStrconv.quote(answer.getStorageVersion()));
+            out.field("StorageVersion", GoStrconv.quote(response.getStorageVersion()));
         }
-        out.field("DBSize", answer.getDbSize());
+        out.field("DBSize", response.getDbSize());
         if (storage) {
-            out.field("DBSizeInUse", answer.getDbSizeInUse());
-            out.field("DBSizeQuota", answer.getDbSizeQuota());
+            out.field("DBSizeInUse", response.getDbSizeInUse());
+            out.field("DBSizeQuota", response.getDbSizeQuota());
         }
-        out.field("Leader", Long.toUnsignedString(answer.getLeader()));
+        out.field("Leader", Long.toUnsignedString(response.getLeader()));
         if (learners) {
-            out.field("IsLearner", answer.getIsLearner());
+            out.field("IsLearner", response.getIsLearner());
         }
-        out.field("RaftIndex", Long.toUnsignedString(answer.getRaftIndex()));
-        out.field("RaftTerm", Long.toUnsignedString(answer.getRaftTerm()));
+        out.field("RaftIndex", Long.toUnsignedString(response.getRaftIndex()));
+        out.field("RaftTerm", Long.toUnsignedString(response.getRaftTerm()));
         if (learners) {
-            out.field("RaftAppliedIndex", Long.toUnsignedString(answer.getRaftAppliedIndex()));
-            out.field("Errors", "[" + String.join(" ", answer.getErrorsList()) + "]");
+            out.field("RaftAppliedIndex", Long.toUnsignedString(response.getRaftAppliedIndex()));
+            out.field("Errors", "[" + String.join(" ", response.getErrorsList()) + "]");
         }
         out.field("Endpoint", GoStrconv.quote(each.endpoint()));
         if (storage) {
             out.field(
                     "DowngradeTargetVersion",
-                    GoStrconv.quote(answer.getDowngradeInfo().getTargetVersion()));
-            out.field("DowngradeEnabled", answer.getDowngradeInfo().getEnabled());
+                    GoStrconv.quote(response.getDowngradeInfo().getTargetVersion()));
+            out.field("DowngradeEnabled", response.getDowngradeInfo().getEnabled());
         }
         out.line("");
     }
 
     /// An endpoint's `HashKV` response.
-    public record Hash(String endpoint, HashKVResponse answer) {}
+    public record Hash(String endpoint, HashKVResponse response) {}
 
     public static Printable hashes(List<Hash> all, Output style) {
         boolean revision = style.has(Feature.CTL_STORAGE_COLUMNS);
         var table = new Columns<Hash>()
                 .add("endpoint", Hash::endpoint)
-                .add("hash", each -> Integer.toUnsignedString(each.answer().getHash()))
-                .addIf(revision, "hash revision", each -> each.answer().getHashRevision())
+                .add("hash", each -> Integer.toUnsignedString(each.response().getHash()))
+                .addIf(revision, "hash revision", each -> each.response().getHashRevision())
                 .table(all);
         return new Printable(
                 out -> table.simple().forEach(out::line),
                 out -> {
                     for (var each : all) {
-                        Printable.header(out, each.answer().getHeader());
+                        Printable.header(out, each.response().getHeader());
                         out.field("Endpoint", GoStrconv.quote(each.endpoint()));
-                        out.field("Hash", Integer.toUnsignedString(each.answer().getHash()));
+                        out.field(
+                                "Hash", Integer.toUnsignedString(each.response().getHash()));
                         if (revision) {
-                            out.field("HashRevision", each.answer().getHashRevision());
+                            out.field("HashRevision", each.response().getHashRevision());
                         }
                         out.line("");
                     }
@@ -209,8 +216,8 @@ public final class EndpointPrinter {
                                 each.endpoint(),
                                 "HashKV",
                                 revision
-                                        ? each.answer()
-                                        : each.answer().toBuilder()
+                                        ? each.response()
+                                        : each.response().toBuilder()
                                                 .clearHashRevision()
                                                 .build()))
                         .collect(Collectors.joining(",", "[", "]")),

@@ -18,68 +18,68 @@ import java.util.List;
 public final class KeyPrinter {
     private KeyPrinter() {}
 
-    public static Printable range(RangeResponse answer) {
-        return Printable.of(answer, out -> answer.getKvsList().forEach(out::pair))
-                .withFields(out -> fields(out, answer));
+    public static Printable range(RangeResponse response) {
+        return Printable.of(response, out -> response.getKvsList().forEach(out::pair))
+                .withFields(out -> fields(out, response));
     }
 
-    private static void fields(Output out, RangeResponse answer) {
-        Printable.header(out, answer.getHeader());
-        answer.getKvsList().forEach(pair -> fields(out, "", pair));
-        out.field("More", answer.getMore());
-        out.field("Count", answer.getCount());
+    private static void fields(Output out, RangeResponse response) {
+        Printable.header(out, response.getHeader());
+        response.getKvsList().forEach(pair -> fields(out, "", pair));
+        out.field("More", response.getMore());
+        out.field("Count", response.getCount());
     }
 
-    public static Printable put(PutResponse answer) {
-        return Printable.of(answer, out -> simple(out, answer)).withFields(out -> fields(out, answer));
+    public static Printable put(PutResponse response) {
+        return Printable.of(response, out -> simple(out, response)).withFields(out -> fields(out, response));
     }
 
-    private static void simple(Output out, PutResponse answer) {
+    private static void simple(Output out, PutResponse response) {
         out.line("OK");
-        if (answer.hasPrevKv()) {
-            out.pair(answer.getPrevKv());
+        if (response.hasPrevKv()) {
+            out.pair(response.getPrevKv());
         }
     }
 
-    private static void fields(Output out, PutResponse answer) {
-        Printable.header(out, answer.getHeader());
-        if (answer.hasPrevKv()) {
-            fields(out, "Prev", answer.getPrevKv());
+    private static void fields(Output out, PutResponse response) {
+        Printable.header(out, response.getHeader());
+        if (response.hasPrevKv()) {
+            fields(out, "Prev", response.getPrevKv());
         }
     }
 
-    public static Printable delete(DeleteRangeResponse answer) {
-        return Printable.of(answer, out -> simple(out, answer)).withFields(out -> fields(out, answer));
+    public static Printable delete(DeleteRangeResponse response) {
+        return Printable.of(response, out -> simple(out, response)).withFields(out -> fields(out, response));
     }
 
-    private static void simple(Output out, DeleteRangeResponse answer) {
-        out.line(String.valueOf(answer.getDeleted()));
-        answer.getPrevKvsList().forEach(out::pair);
+    private static void simple(Output out, DeleteRangeResponse response) {
+        out.line(String.valueOf(response.getDeleted()));
+        response.getPrevKvsList().forEach(out::pair);
     }
 
-    private static void fields(Output out, DeleteRangeResponse answer) {
-        Printable.header(out, answer.getHeader());
-        out.field("Deleted", answer.getDeleted());
-        answer.getPrevKvsList().forEach(pair -> fields(out, "Prev", pair));
+    private static void fields(Output out, DeleteRangeResponse response) {
+        Printable.header(out, response.getHeader());
+        out.field("Deleted", response.getDeleted());
+        response.getPrevKvsList().forEach(pair -> fields(out, "Prev", pair));
     }
 
-    public static Printable txn(TxnResponse answer, Version release) {
-        return Printable.of(answer, out -> simple(out, answer))
+    public static Printable txn(TxnResponse response, Version release) {
+        return Printable.of(response, out -> simple(out, response))
                 .withFields(out -> {
-                    Printable.header(out, answer.getHeader());
-                    out.field("Succeeded", answer.getSucceeded());
-                    answer.getResponsesList().forEach(each -> fields(out, each));
+                    Printable.header(out, response.getHeader());
+                    out.field("Succeeded", response.getSucceeded());
+                    response.getResponsesList().forEach(each -> fields(out, each));
                 })
                 .withJson(() -> (Feature.CTL_PROTO_NAMES_IN_TXN.in(release)
                                 ? JsonPrinter.withProtoOneofNames()
                                 : new JsonPrinter())
-                        .message(answer)
+                        .message(response)
                         .toString());
     }
 
-    private static void simple(Output out, TxnResponse answer) {
-        out.line(answer.getSucceeded() ? "SUCCESS" : "FAILURE");
-        for (var each : answer.getResponsesList()) {
+    private static void simple(Output out, TxnResponse response) {
+        out.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
+        for (var each : response.getResponsesList()) {
             out.line("");
             switch (each.getResponseCase()) {
                 case RESPONSE_RANGE -> each.getResponseRange().getKvsList().forEach(out::pair);
@@ -100,14 +100,14 @@ public final class KeyPrinter {
         }
     }
 
-    public static Printable watch(WatchResponse answer) {
+    public static Printable watch(WatchResponse response) {
         // Omit the protocol-level fields, such as the watch ID.
         var visible = WatchResponse.newBuilder()
-                .setHeader(answer.getHeader())
-                .addAllEvents(answer.getEventsList())
-                .setCompactRevision(answer.getCompactRevision())
-                .setCanceled(answer.getCanceled())
-                .setCreated(answer.getCreated())
+                .setHeader(response.getHeader())
+                .addAllEvents(response.getEventsList())
+                .setCompactRevision(response.getCompactRevision())
+                .setCanceled(response.getCanceled())
+                .setCreated(response.getCreated())
                 .build();
         return Printable.of(visible, out -> visible.getEventsList().forEach(event -> simple(out, event)))
                 .withFields(out -> {
@@ -133,24 +133,24 @@ public final class KeyPrinter {
         fields(out, "", event.getKv());
     }
 
-    private static String json(WatchResponse answer) {
+    private static String json(WatchResponse response) {
         List<String> events = new ArrayList<>();
-        answer.getEventsList().forEach(event -> events.add(JsonPrinter.of(event)));
+        response.getEventsList().forEach(event -> events.add(JsonPrinter.of(event)));
         // In etcdctl, a compaction response comes from the server and has an empty event list. Other responses without
         // events are created by the client and have a null list.
-        var noEvents = answer.getCompactRevision() != 0 ? "[]" : "null";
+        var noEvents = response.getCompactRevision() != 0 ? "[]" : "null";
         return new JsonPrinter()
                 .open()
                 .name("Header")
-                .message(answer.getHeader())
+                .message(response.getHeader())
                 .name("Events")
                 .raw(events.isEmpty() ? noEvents : "[" + String.join(",", events) + "]")
                 .name("CompactRevision")
-                .raw(answer.getCompactRevision())
+                .raw(response.getCompactRevision())
                 .name("Canceled")
-                .raw(answer.getCanceled())
+                .raw(response.getCanceled())
                 .name("Created")
-                .raw(answer.getCreated())
+                .raw(response.getCreated())
                 .close()
                 .toString();
     }

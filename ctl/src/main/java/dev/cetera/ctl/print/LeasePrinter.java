@@ -16,42 +16,42 @@ import java.util.stream.Collectors;
 public final class LeasePrinter {
     private LeasePrinter() {}
 
-    public static Printable granted(LeaseGrantResponse answer) {
+    public static Printable granted(LeaseGrantResponse response) {
         return Printable.of(
-                        answer,
-                        out -> out.line("lease " + HexIds.lease(answer.getID()) + " granted with TTL(" + answer.getTTL()
-                                + "s)"))
-                .withFields(out -> fields(out, answer.getHeader(), answer.getID(), answer.getTTL()))
-                .withJson(() -> headed(answer.getHeader())
+                        response,
+                        out -> out.line("lease " + HexIds.lease(response.getID()) + " granted with TTL("
+                                + response.getTTL() + "s)"))
+                .withFields(out -> fields(out, response.getHeader(), response.getID(), response.getTTL()))
+                .withJson(() -> headed(response.getHeader())
                         .name("ID")
-                        .raw(answer.getID())
+                        .raw(response.getID())
                         .name("TTL")
-                        .raw(answer.getTTL())
+                        .raw(response.getTTL())
                         .name("Error")
-                        .text(answer.getError())
+                        .text(response.getError())
                         .close()
                         .toString())
-                .withProtobuf(answer.getHeader()::toByteString);
+                .withProtobuf(response.getHeader()::toByteString);
     }
 
-    public static Printable revoked(long id, LeaseRevokeResponse answer) {
-        return Printable.headed(answer, answer.getHeader(), "lease " + HexIds.lease(id) + " revoked");
+    public static Printable revoked(long id, LeaseRevokeResponse response) {
+        return Printable.headed(response, response.getHeader(), "lease " + HexIds.lease(id) + " revoked");
     }
 
-    public static Printable kept(LeaseKeepAliveResponse answer) {
+    public static Printable kept(LeaseKeepAliveResponse response) {
         return Printable.of(
-                        answer,
-                        out -> out.line("lease " + HexIds.lease(answer.getID()) + " keepalived with TTL("
-                                + answer.getTTL() + ")"))
-                .withFields(out -> fields(out, answer.getHeader(), answer.getID(), answer.getTTL()))
-                .withJson(() -> headed(answer.getHeader())
+                        response,
+                        out -> out.line("lease " + HexIds.lease(response.getID()) + " keepalived with TTL("
+                                + response.getTTL() + ")"))
+                .withFields(out -> fields(out, response.getHeader(), response.getID(), response.getTTL()))
+                .withJson(() -> headed(response.getHeader())
                         .name("ID")
-                        .raw(answer.getID())
+                        .raw(response.getID())
                         .name("TTL")
-                        .raw(answer.getTTL())
+                        .raw(response.getTTL())
                         .close()
                         .toString())
-                .withProtobuf(answer.getHeader()::toByteString);
+                .withProtobuf(response.getHeader()::toByteString);
     }
 
     /// Whether a lease's attached keys are printed.
@@ -60,35 +60,36 @@ public final class LeasePrinter {
         SHOWN
     }
 
-    public static Printable timeToLive(LeaseTimeToLiveResponse answer, Keys keys) {
-        return Printable.of(answer, out -> out.line(describe(answer, keys)))
+    public static Printable timeToLive(LeaseTimeToLiveResponse response, Keys keys) {
+        return Printable.of(response, out -> out.line(describe(response, keys)))
                 .withFields(out -> {
-                    fields(out, answer.getHeader(), answer.getID(), answer.getTTL());
-                    out.field("GrantedTTL", answer.getGrantedTTL());
-                    answer.getKeysList().forEach(key -> out.field("Key", GoStrconv.quote(key)));
+                    fields(out, response.getHeader(), response.getID(), response.getTTL());
+                    out.field("GrantedTTL", response.getGrantedTTL());
+                    response.getKeysList().forEach(key -> out.field("Key", GoStrconv.quote(key)));
                 })
-                .withJson(() -> headed(answer.getHeader())
+                .withJson(() -> headed(response.getHeader())
                         .name("id")
-                        .raw(answer.getID())
+                        .raw(response.getID())
                         .name("ttl")
-                        .raw(answer.getTTL())
+                        .raw(response.getTTL())
                         .name("granted-ttl")
-                        .raw(answer.getGrantedTTL())
+                        .raw(response.getGrantedTTL())
                         .name("keys")
-                        .raw(base64(answer.getKeysList()))
+                        .raw(base64(response.getKeysList()))
                         .close()
                         .toString())
-                .withProtobuf(answer.getHeader()::toByteString);
+                .withProtobuf(response.getHeader()::toByteString);
     }
 
-    private static String describe(LeaseTimeToLiveResponse answer, Keys keys) {
-        var lease = "lease " + HexIds.lease(answer.getID());
-        if (answer.getGrantedTTL() == 0 && answer.getTTL() == -1) {
+    private static String describe(LeaseTimeToLiveResponse response, Keys keys) {
+        var lease = "lease " + HexIds.lease(response.getID());
+        if (response.getGrantedTTL() == 0 && response.getTTL() == -1) {
             return lease + " already expired";
         }
-        var text = lease + " granted with TTL(" + answer.getGrantedTTL() + "s), remaining(" + answer.getTTL() + "s)";
+        var text =
+                lease + " granted with TTL(" + response.getGrantedTTL() + "s), remaining(" + response.getTTL() + "s)";
         if (keys == Keys.SHOWN) {
-            text += answer.getKeysList().stream()
+            text += response.getKeysList().stream()
                     .map(ByteString::toStringUtf8)
                     .collect(Collectors.joining(" ", ", attached keys([", "])"));
         }
@@ -103,23 +104,23 @@ public final class LeasePrinter {
                         .collect(Collectors.joining(",", "[", "]"));
     }
 
-    public static Printable list(LeaseLeasesResponse answer) {
-        return Printable.of(answer, out -> {
-                    out.line("found " + answer.getLeasesCount() + " leases");
-                    answer.getLeasesList().forEach(lease -> out.line(HexIds.lease(lease.getID())));
+    public static Printable list(LeaseLeasesResponse response) {
+        return Printable.of(response, out -> {
+                    out.line("found " + response.getLeasesCount() + " leases");
+                    response.getLeasesList().forEach(lease -> out.line(HexIds.lease(lease.getID())));
                 })
                 .withFields(out -> {
-                    Printable.header(out, answer.getHeader());
-                    answer.getLeasesList().forEach(lease -> out.leaseField("ID", lease.getID()));
+                    Printable.header(out, response.getHeader());
+                    response.getLeasesList().forEach(lease -> out.leaseField("ID", lease.getID()));
                 })
-                .withJson(() -> headed(answer.getHeader())
+                .withJson(() -> headed(response.getHeader())
                         .name("leases")
-                        .raw(answer.getLeasesList().stream()
+                        .raw(response.getLeasesList().stream()
                                 .map(lease -> "{\"id\":" + lease.getID() + "}")
                                 .collect(Collectors.joining(",", "[", "]")))
                         .close()
                         .toString())
-                .withProtobuf(answer.getHeader()::toByteString);
+                .withProtobuf(response.getHeader()::toByteString);
     }
 
     private static JsonPrinter headed(ResponseHeader header) {
