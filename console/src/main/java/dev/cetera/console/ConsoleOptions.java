@@ -13,9 +13,13 @@ import org.jspecify.annotations.Nullable;
 /// @param timeout the deadline of each request to the cluster
 /// @param tls for members' metrics; null for cleartext
 /// @param doctor examines the cluster; it is called by one thread at a time
+/// @param diagnosis returns a line `ENDPOINT: CAUSE` for each endpoint that it cannot reach
+/// @param certificateUser the common name of the client certificate, which is the user unless the client logs in
 public record ConsoleOptions(
         int port,
         boolean allowWrites,
         Duration timeout,
         @Nullable SSLContext tls,
-        Supplier<List<Finding>> doctor) {}
+        Supplier<List<Finding>> doctor,
+        Supplier<List<String>> diagnosis,
+        @Nullable String certificateUser) {}

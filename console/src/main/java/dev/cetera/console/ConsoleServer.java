@@ -5,13 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.cetera.client.Client;
+import dev.cetera.client.EtcdException;
 import dev.cetera.console.service.ConsoleException;
 import dev.cetera.console.service.ConsoleException.Reason;
+import dev.cetera.console.service.ExportFile;
 import dev.cetera.console.service.MetricsClient;
+import dev.cetera.console.service.Outages;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -43,6 +47,7 @@ public final class ConsoleServer implements AutoCloseable {
     private final HttpServer http;
     private final MetricsClient metrics;
     private final Routes routes;
+    private final Outages outages;
 
     private ConsoleServer(Client client, ConsoleOptions options) throws IOException {
         this.options = options;
@@ -50,6 +55,7 @@ public final class ConsoleServer implements AutoCloseable {
         this.http = HttpServer.create(new InetSocketAddress(loopback, options.port()), 0);
         this.metrics = new MetricsClient(options.tls());
         this.routes = new Routes(client, metrics, options);
+        this.outages = new Outages(client, options.diagnosis());
     }
 
     /// Starts a console for the cluster of `client`, which stays the caller's to close.
@@ -68,6 +74,16 @@ public final class ConsoleServer implements AutoCloseable {
     public String url() {
         var address = http.getAddress();
         return "http://" + address.getAddress().getHostAddress() + ":" + address.getPort() + "/#token=" + guard.token();
+    }
+
+    /// Sends one request to the cluster, and returns the cause if the cluster is unavailable or needs a user.
+    public Optional<String> checkCluster() {
+        try {
+            var _ = routes.permissions().scope();
+            return Optional.empty();
+        } catch (ConsoleException | EtcdException e) {
+            return Optional.of(outages.explain(e).message());
+        }
     }
 
     private void handle(HttpExchange exchange) throws IOException {
@@ -90,7 +106,7 @@ public final class ConsoleServer implements AutoCloseable {
                     sendAsset(path, exchange);
                 }
             } catch (RuntimeException e) {
-                response.fail(ConsoleException.problem(e));
+                response.fail(outages.explain(e));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -114,29 +130,37 @@ public final class ConsoleServer implements AutoCloseable {
         if (route == null) {
             throw new ConsoleException(Reason.NOT_FOUND, "no such operation");
         }
-        boolean change = route.kind() == Routes.Kind.CHANGE;
+        boolean change = route.kind() == Routes.Kind.CHANGE || route.kind() == Routes.Kind.UPLOAD;
         if (change && !options.allowWrites()) {
             throw new ConsoleException(Reason.FORBIDDEN, "the console is read-only; start it with --allow-writes");
         }
         requireMethod(exchange, change ? "POST" : "GET");
-        var permits = route.kind() == Routes.Kind.STREAM ? streams : requests;
+        var permits = route.kind() == Routes.Kind.STREAM || route.kind() == Routes.Kind.UPLOAD ? streams : requests;
         if (!permits.tryAcquire(options.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
             throw new ConsoleException(Reason.BUSY, "too many requests are in progress; close another console page");
         }
         try {
-            var encoded = change ? body(exchange) : exchange.getRequestURI().getRawQuery();
-            route.handler().handle(new Parameters(encoded), response);
+            route.handler().handle(parameters(route.kind(), exchange), response);
         } finally {
             permits.release();
         }
     }
 
-    private static String body(HttpExchange exchange) throws IOException {
-        var body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
-        if (body.length > MAX_BODY_BYTES) {
-            throw new ConsoleException(Reason.TOO_LARGE, "the request is larger than 8 MiB");
+    private static Parameters parameters(Routes.Kind kind, HttpExchange exchange) throws IOException {
+        var query = exchange.getRequestURI().getRawQuery();
+        return switch (kind) {
+            case READ, STREAM -> new Parameters(query);
+            case CHANGE -> new Parameters(new String(body(exchange, MAX_BODY_BYTES), UTF_8));
+            case UPLOAD -> new Parameters(query, body(exchange, ExportFile.MAX_BYTES));
+        };
+    }
+
+    private static byte[] body(HttpExchange exchange, int maxBytes) throws IOException {
+        var body = exchange.getRequestBody().readNBytes(maxBytes + 1);
+        if (body.length > maxBytes) {
+            throw new ConsoleException(Reason.TOO_LARGE, "the request is larger than " + (maxBytes >> 20) + " MiB");
         }
-        return new String(body, UTF_8);
+        return body;
     }
 
     private static void requireMethod(HttpExchange exchange, String method) {

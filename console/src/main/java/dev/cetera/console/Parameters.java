@@ -6,9 +6,12 @@ import dev.cetera.client.Key;
 import dev.cetera.client.Value;
 import dev.cetera.console.service.ConsoleException;
 import dev.cetera.console.service.ConsoleException.Reason;
+import dev.cetera.console.service.ExportFile;
 import dev.cetera.console.service.Values.Secrets;
 import dev.cetera.console.value.ByteText;
 import dev.cetera.console.value.DecodedValue.Format;
+import dev.cetera.console.value.JsonLayout;
+import dev.cetera.console.value.Syntax;
 import java.net.URLDecoder;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -22,7 +25,15 @@ final class Parameters {
 
     private final Map<String, String> values = new HashMap<>();
 
+    private final byte[] upload;
+
     Parameters(@Nullable String encoded) {
+        this(encoded, new byte[0]);
+    }
+
+    /// Creates the parameters of a request whose body is a file.
+    Parameters(@Nullable String encoded, byte[] upload) {
+        this.upload = upload;
         for (var pair : encoded == null ? new String[0] : encoded.split("&", MAX_PARAMETERS)) {
             var parts = pair.split("=", 2);
             try {
@@ -36,6 +47,10 @@ final class Parameters {
     /// Returns a parameter; empty if it is missing.
     String text(String name) {
         return values.getOrDefault(name, "");
+    }
+
+    boolean has(String name) {
+        return values.containsKey(name);
     }
 
     boolean is(String name) {
@@ -62,6 +77,16 @@ final class Parameters {
         return parse("member", "a hexadecimal member ID", text -> Long.parseUnsignedLong(text, 16));
     }
 
+    long leaseId() {
+        return parse("lease", "a hexadecimal lease ID", text -> Long.parseUnsignedLong(text, 16));
+    }
+
+    /// Returns the uploaded file, moved to the parameter `prefix` if that is present.
+    ExportFile file() {
+        var file = ExportFile.parse(upload);
+        return has("prefix") ? file.movedTo(key("prefix")) : file;
+    }
+
     <E extends Enum<E>> E choice(String name, Class<E> type) {
         return parse(name, "a known name", text -> Enum.valueOf(type, text));
     }
@@ -75,18 +100,30 @@ final class Parameters {
         return is("reveal") ? Secrets.REVEALED : Secrets.HIDDEN;
     }
 
-    /// Returns the parameter `value`, which is text unless the format is `HEX`.
+    /// Returns the parameter `value`, which is text unless the format is `HEX`. With `check`, text must be valid in the
+    /// given `syntax`, or else in the one that it suggests. With `compact`, JSON loses its indentation.
     Value value() {
-        if (!values.containsKey("value")) {
+        if (!has("value")) {
             throw invalid("value", "present");
         }
         if (format() != Format.HEX) {
-            return Value.of(text("value"));
+            if (is("check")) {
+                checkSyntax();
+            }
+            return Value.of(is("compact") ? JsonLayout.compact(text("value")) : text("value"));
         }
         return parse(
                 "value",
                 "pairs of hexadecimal digits",
                 text -> Value.of(HexFormat.of().parseHex(text.replaceAll("\\s", ""))));
+    }
+
+    private void checkSyntax() {
+        var syntax = has("syntax") ? choice("syntax", Syntax.class) : Syntax.guess(text("key"), text("value"));
+        var error = syntax == null ? null : syntax.findError(text("value"));
+        if (error != null) {
+            throw new ConsoleException(Reason.INVALID_SYNTAX, "the value is not valid " + syntax + ": " + error);
+        }
     }
 
     private <T> T parse(String name, String expected, Function<String, T> parser) {

@@ -83,7 +83,7 @@ public final class Accounts {
                 auth.role(name).permissions().stream().map(Accounts::grant).toList());
     }
 
-    private static Grant grant(Auth.Permission permission) {
+    static Grant grant(Auth.Permission permission) {
         var keys = permission.keys();
         return new Grant(permission.access(), scope(keys), ByteText.of(keys.key()), ByteText.of(keys.end()));
     }

@@ -2,15 +2,18 @@ package dev.cetera.console.service;
 
 import dev.cetera.client.KV;
 import dev.cetera.client.Key;
-import dev.cetera.client.KeyRange;
 import dev.cetera.client.Watch;
 import dev.cetera.client.WatchEvent;
+import dev.cetera.client.WatchIterator;
 import dev.cetera.client.WatchOption;
+import dev.cetera.console.service.ConsoleException.Reason;
 import dev.cetera.console.value.ByteText;
 import dev.cetera.console.value.DecodedValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +28,7 @@ public final class ChangeFeed {
     private static final Duration UPDATE_INTERVAL = Duration.ofMillis(300);
     private static final int EVENTS_PER_UPDATE = 100;
     private static final int PREVIEW_BYTES = 160;
+    private static final int MAX_WATCHES = 64;
     private static final int MAX_PREFIXES = 2000;
     private static final int REPORTED_PREFIXES = 12;
     /// Changes are counted for folders this far below the watched prefix.
@@ -70,19 +74,36 @@ public final class ChangeFeed {
         this.prefix = prefix;
     }
 
-    /// Sends updates until the sink or the watch fails. Every change after the first update is counted.
-    public void stream(Sink sink) throws IOException {
-        var keys = KeyRange.prefix(prefix);
-        // A read fails within the timeout if the cluster is down; opening a watch would wait without end.
-        long revision = new KeyTree(kv).count(prefix, 0).revision();
-        try (var events = watch.begin(keys, WatchOption.DEFAULTS.withStartRevision(revision + 1))) {
+    /// Sends updates until the sink or a watch fails. Every change in `scope` after the first update is counted.
+    public void stream(KeyScope scope, Sink sink) throws IOException {
+        var ranges = scope.require(prefix);
+        if (ranges.size() > MAX_WATCHES) {
+            throw new ConsoleException(
+                    Reason.TOO_LARGE,
+                    "the prefix covers more than " + MAX_WATCHES + " readable ranges; enter a longer prefix");
+        }
+        // A read fails within the timeout if the cluster is down; opening a watch would block indefinitely.
+        long revision = new KeyTree(kv, scope).count(prefix, 0).revision();
+        var watches = new ArrayList<WatchIterator>();
+        try {
+            for (var range : ranges) {
+                watches.add(watch.begin(range, WatchOption.DEFAULTS.withStartRevision(revision + 1)));
+            }
             while (true) {
                 sink.send(update());
-                long deadline = System.nanoTime() + UPDATE_INTERVAL.toNanos();
-                for (long left = UPDATE_INTERVAL.toNanos(); left > 0; left = deadline - System.nanoTime()) {
-                    events.poll(Duration.ofNanos(left)).ifPresent(batch -> add(batch.events()));
+                for (var events : watches) {
+                    collect(events, UPDATE_INTERVAL.dividedBy(watches.size()));
                 }
             }
+        } finally {
+            watches.forEach(WatchIterator::close);
+        }
+    }
+
+    private void collect(WatchIterator events, Duration duration) {
+        long deadline = System.nanoTime() + duration.toNanos();
+        for (long left = duration.toNanos(); left > 0; left = deadline - System.nanoTime()) {
+            events.poll(Duration.ofNanos(left)).ifPresent(batch -> add(batch.events()));
         }
     }
 
@@ -137,7 +158,9 @@ public final class ChangeFeed {
     }
 
     private Update update() {
-        var changes = List.copyOf(latest);
+        var changes = latest.stream()
+                .sorted(Comparator.comparingLong(Change::revision))
+                .toList();
         latest.clear();
         var busiest = busiest(REPORTED_PREFIXES).stream()
                 .map(entry -> new Activity(ByteText.of(entry.getKey()), entry.getValue()))

@@ -2,6 +2,7 @@ package dev.cetera.console.service;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.client.Code;
+import dev.cetera.client.ConnectionException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.RefusedException;
 import java.util.stream.Stream;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A request that failed, with the reason by which the page chooses what to show.
 public final class ConsoleException extends RuntimeException {
+    static final String LOGIN_ADVICE = "restart ceteractl console with --user NAME";
+
     private static final long serialVersionUID = 1;
 
     private final Reason reason;
@@ -18,11 +21,13 @@ public final class ConsoleException extends RuntimeException {
         BAD_REQUEST(400),
         BAD_TOKEN(401),
         FORBIDDEN(403),
+        NO_USER(403),
         NO_PERMISSION(403),
         NOT_FOUND(404),
         CONFLICT(409),
         COMPACTED(410),
         TOO_LARGE(413),
+        INVALID_SYNTAX(422),
         REFUSED(422),
         BUSY(429),
         INTERNAL(500),
@@ -51,9 +56,16 @@ public final class ConsoleException extends RuntimeException {
     public static Problem problem(Throwable failure) {
         return switch (failure) {
             case ConsoleException own -> new Problem(own.reason, String.valueOf(own.getMessage()));
-            case EtcdException etcd -> new Problem(reason(etcd), String.valueOf(etcd.getMessage()));
+            case EtcdException etcd -> new Problem(reason(etcd), message(etcd));
             default -> new Problem(Reason.INTERNAL, failure.toString());
         };
+    }
+
+    private static String message(EtcdException failure) {
+        if (reason(failure) == Reason.NO_USER) {
+            return "authentication is enabled, and the console has no user; " + LOGIN_ADVICE;
+        }
+        return failure.getCause() instanceof ConnectionException cause ? cause.text() : failure.text();
     }
 
     static Reason reason(EtcdException failure) {
@@ -61,9 +73,12 @@ public final class ConsoleException extends RuntimeException {
         if (isAny(refused, Refusal.COMPACTED)) {
             return Reason.COMPACTED;
         }
+        if (isAny(refused, Refusal.USER_EMPTY, Refusal.RAW_USER_EMPTY)) {
+            return Reason.NO_USER;
+        }
         if (failure.code() == Code.PERMISSION_DENIED
                 || failure.code() == Code.UNAUTHENTICATED
-                || isAny(refused, Refusal.USER_EMPTY, Refusal.RAW_USER_EMPTY, Refusal.RAW_PERMISSION_DENIED)
+                || isAny(refused, Refusal.RAW_PERMISSION_DENIED)
                 || isAny(refused, Refusal.AUTH_FAILED, Refusal.RAW_USER_NOT_FOUND)) {
             return Reason.NO_PERMISSION;
         }

@@ -3,7 +3,6 @@ package dev.cetera.console.service;
 import dev.cetera.client.GetOption;
 import dev.cetera.client.KV;
 import dev.cetera.client.Key;
-import dev.cetera.client.KeyRange;
 import dev.cetera.console.value.ByteText;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ public final class KeyTree {
     private static final Duration PAGE_TIME = Duration.ofMillis(500);
 
     private final KV kv;
+    private final KeyScope scope;
 
     /// A key, or a folder: a prefix that ends with a slash.
     ///
@@ -34,14 +34,21 @@ public final class KeyTree {
     /// The number of keys with a prefix, at a revision.
     public record Count(long keys, long revision) {}
 
+    /// Creates a view of all keys, in which a range that the user may read only in part is refused.
     public KeyTree(KV kv) {
+        this(kv, KeyScope.ALL);
+    }
+
+    /// Creates a view of the keys in `scope`.
+    public KeyTree(KV kv, KeyScope scope) {
         this.kv = kv;
+        this.scope = scope;
     }
 
     /// Lists the entries from `from` on, as of `revision`, or as of now if that is 0.
     public Page list(Key prefix, Key from, long revision) {
         long deadline = System.nanoTime() + PAGE_TIME.toNanos();
-        var cursor = new RangeCursor(kv, prefix, from);
+        var cursor = new RangeCursor(kv, scope, prefix, from);
         var entries = new ArrayList<Entry>();
         long at = revision;
         int limit = PAGE_ENTRIES;
@@ -74,9 +81,13 @@ public final class KeyTree {
 
     /// Counts the keys of a prefix as of `revision`, or as of now if that is 0.
     public Count count(Key prefix, long revision) {
-        var response = kv.get(
-                KeyRange.prefix(prefix),
-                GetOption.DEFAULTS.withRevision(revision).withCountOnly());
-        return new Count(response.count(), revision == 0 ? response.header().revision() : revision);
+        long keys = 0;
+        long at = revision;
+        for (var range : scope.require(prefix)) {
+            var response = kv.get(range, GetOption.DEFAULTS.withRevision(at).withCountOnly());
+            keys += response.count();
+            at = at == 0 ? response.header().revision() : at;
+        }
+        return new Count(keys, at);
     }
 }

@@ -7,7 +7,7 @@ import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import java.util.Arrays;
 
-/// Reads the keys of a prefix in order, one batch at a time.
+/// Reads the keys of a prefix that are in a [KeyScope], in order, one batch at a time.
 ///
 /// etcd visits every index entry of a requested range, whatever the limit, so paging to the end of a large prefix takes
 /// quadratic time. The cursor therefore ends each range where the first `depth` bytes of its position end. It raises
@@ -16,6 +16,7 @@ final class RangeCursor {
     private static final int WIDE_RANGE_KEYS = 20_000;
 
     private final KV kv;
+    private final KeyScope scope;
     private final Key prefix;
     private Key position;
     private int depth;
@@ -23,14 +24,14 @@ final class RangeCursor {
     private boolean done;
 
     /// Starts at `from`, or at the start of the prefix if that is later.
-    RangeCursor(KV kv, Key prefix, Key from) {
+    RangeCursor(KV kv, KeyScope scope, Key prefix, Key from) {
         this.kv = kv;
+        this.scope = scope;
         this.prefix = prefix;
-        this.position = KeyRange.prefix(prefix).key();
+        this.position = scope.require(prefix).getFirst().key();
         this.depth = prefix.length();
         if (from.compareTo(position) > 0) {
-            position = from;
-            done = !from.startsWith(prefix);
+            seek(from);
         }
     }
 
@@ -46,17 +47,18 @@ final class RangeCursor {
     /// Reads the next batch, which may be empty before the end.
     GetResponse next(GetOption option) {
         var window = head(position, depth);
-        var response = kv.get(KeyRange.between(position, window.prefixEnd()), option);
+        var range = scope.clip(KeyRange.between(position, window.prefixEnd())).getFirst();
+        var response = kv.get(range, option);
         if (response.more()) {
             var last = response.kvs().getLast().key();
-            position = last.next();
+            seek(last.next());
             widening = 1;
             if (response.count() > WIDE_RANGE_KEYS) {
                 int shared = Arrays.mismatch(response.kvs().getFirst().key().bytes(), last.bytes());
                 depth = Math.min(last.length(), Math.max(depth + 1, shared - 1));
             }
         } else {
-            skip(window);
+            skipPast(range);
             widening = response.kvs().isEmpty() ? Math.min(2 * widening, 1 << 20) : 1;
             depth = Math.max(prefix.length(), Math.min(depth, position.length()) - widening);
         }
@@ -65,12 +67,22 @@ final class RangeCursor {
 
     /// Moves past all keys that start with `skipped`.
     void skip(Key skipped) {
-        var rest = KeyRange.prefix(skipped);
-        if (rest.isOpen() || !rest.end().startsWith(prefix)) {
+        skipPast(KeyRange.prefix(skipped));
+    }
+
+    private void skipPast(KeyRange range) {
+        if (range.isOpen()) {
             done = true;
-        } else if (rest.end().compareTo(position) > 0) {
-            position = rest.end();
+        } else if (range.end().compareTo(position) > 0) {
+            seek(range.end());
         }
+    }
+
+    /// Moves to the first key of the scope at or after `key`.
+    private void seek(Key key) {
+        var rest = scope.clip(KeyRange.from(key));
+        position = rest.isEmpty() ? key : rest.getFirst().key();
+        done = rest.isEmpty() || !position.startsWith(prefix);
     }
 
     /// Returns at most the first `length` bytes of `key`.

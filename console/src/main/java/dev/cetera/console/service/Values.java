@@ -2,6 +2,7 @@ package dev.cetera.console.service;
 
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.GetOption;
+import dev.cetera.client.GetResponse;
 import dev.cetera.client.KV;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
@@ -11,7 +12,9 @@ import dev.cetera.console.value.ByteText;
 import dev.cetera.console.value.DecodedValue;
 import dev.cetera.console.value.DecodedValue.Format;
 import dev.cetera.console.value.DecodedValue.Rendering;
+import dev.cetera.console.value.JsonLayout;
 import dev.cetera.console.value.LineDiff;
+import dev.cetera.console.value.Syntax;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -54,10 +57,29 @@ public final class Values {
             @Nullable Rendering rendering) {}
 
     /// A value for editing: the text itself, or its bytes in hexadecimal if a text field would change them.
-    public record Source(long modRevision, Format format, String text) {}
+    ///
+    /// @param indented the text of one-line JSON with indentation; otherwise null
+    /// @param syntax the syntax in which the text is valid; null for none
+    public record Source(
+            long modRevision,
+            Format format,
+            String text,
+            @Nullable String indented,
+            @Nullable Syntax syntax) {}
+
+    /// The revision of a key's last put, or 0 if the key does not exist.
+    public record Head(long modRevision) {}
+
+    /// The differences between two versions of a key.
+    ///
+    /// @param from the revision that wrote the first version; 0 if the key did not exist
+    /// @param to the same for the second version
+    public record Comparison(long from, long to, List<LineDiff.Line> lines, boolean truncated) {}
 
     /// One put of a key.
-    public record Version(long revision, long version) {}
+    ///
+    /// @param readableAt a revision at which this version can be read, even if `revision` is compacted
+    public record Version(long revision, long version, long readableAt) {}
 
     /// Why a page of history ends.
     public enum HistoryEnd {
@@ -103,12 +125,20 @@ public final class Values {
         requireVisible(key, secrets);
         var found = require(key, 0);
         var bytes = found.value().bytes();
-        return ByteText.isPlain(bytes)
-                ? new Source(found.modRevision(), Format.TEXT, found.value().string())
-                : new Source(
-                        found.modRevision(),
-                        Format.HEX,
-                        HexFormat.ofDelimiter(" ").formatHex(bytes));
+        if (!ByteText.isPlain(bytes)) {
+            return new Source(
+                    found.modRevision(), Format.HEX, HexFormat.ofDelimiter(" ").formatHex(bytes), null, null);
+        }
+        var text = found.value().string();
+        var syntax = Syntax.guess(key.string(), text);
+        boolean valid = syntax != null && syntax.findError(text) == null;
+        return new Source(found.modRevision(), Format.TEXT, text, JsonLayout.indent(text), valid ? syntax : null);
+    }
+
+    /// Reads a key's current revision without its value.
+    public Head head(Key key) {
+        return new Head(modRevision(
+                kv.get(KeyRange.of(key), GetOption.DEFAULTS.withKeysOnly()).first()));
     }
 
     /// Lists the versions up to `revision`, or up to now if that is 0, back to the key's creation.
@@ -116,19 +146,19 @@ public final class Values {
         var versions = new ArrayList<Version>();
         long at = revision;
         while (versions.size() < HISTORY_PAGE) {
-            Optional<KeyValue> found;
+            GetResponse response;
             try {
-                found = kv.get(
-                                KeyRange.of(key),
-                                GetOption.DEFAULTS.withRevision(at).withKeysOnly())
-                        .first();
+                response = kv.get(
+                        KeyRange.of(key), GetOption.DEFAULTS.withRevision(at).withKeysOnly());
             } catch (EtcdException e) {
                 if (ConsoleException.reason(e) != Reason.COMPACTED) {
                     throw e;
                 }
                 return new History(versions, HistoryEnd.COMPACTED);
             }
-            found.ifPresent(put -> versions.add(new Version(put.modRevision(), put.version())));
+            var found = response.first();
+            long readableAt = at == 0 ? response.header().revision() : at;
+            found.ifPresent(put -> versions.add(new Version(put.modRevision(), put.version(), readableAt)));
             if (found.isEmpty() || found.get().version() == 1) {
                 return new History(versions, HistoryEnd.CREATED);
             }
@@ -138,13 +168,22 @@ public final class Values {
     }
 
     /// Compares the key's values as of two revisions. A missing key counts as empty.
-    public LineDiff diff(Key key, long from, long to, Secrets secrets) {
+    public Comparison diff(Key key, long from, long to, Secrets secrets) {
         requireVisible(key, secrets);
-        var before = decode(read(key, from));
-        var after = decode(read(key, to));
+        var first = read(key, from);
+        var second = read(key, to);
+        var before = decode(first);
+        var after = decode(second);
         var diff = diff(before, after, null);
-        // Formatting can hide a difference, such as one in white space.
-        return diff.lines().isEmpty() ? diff(before, after, Format.TEXT) : diff;
+        if (diff.lines().isEmpty()) {
+            // Formatting can hide a difference, such as one in white space.
+            diff = diff(before, after, Format.TEXT);
+        }
+        return new Comparison(modRevision(first), modRevision(second), diff.lines(), diff.truncated());
+    }
+
+    private static long modRevision(Optional<KeyValue> found) {
+        return found.map(KeyValue::modRevision).orElse(0L);
     }
 
     private static LineDiff diff(DecodedValue before, DecodedValue after, @Nullable Format format) {

@@ -8,6 +8,7 @@ import dev.cetera.console.service.ConsoleException;
 import dev.cetera.ctl.doctor.Doctor;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
+import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -15,14 +16,26 @@ import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.net.BindException;
+import java.nio.file.Files;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import org.jspecify.annotations.Nullable;
 
 /// The `console` command, which serves the web console until a signal arrives.
 final class ConsoleCommand {
     /// A fixed default, so that bookmarks stay valid across restarts.
     private static final int DEFAULT_PORT = 2390;
+
+    private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
 
     static final Command<Session> CONSOLE = Command.of(
             "console [options]",
@@ -49,6 +62,9 @@ final class ConsoleCommand {
                                 ? "Open this URL in a browser. Changes are allowed. Press Ctrl-C to stop."
                                 : "Open this URL in a browser. The console is read-only without --allow-writes."
                                         + " Press Ctrl-C to stop.");
+                server.checkCluster().stream()
+                        .flatMap(String::lines)
+                        .forEach(line -> session.complain("Warning: " + line));
                 var _ = InterruptibleWait.untilSignalOr(new CompletableFuture<Void>());
             }
         }
@@ -62,7 +78,13 @@ final class ConsoleCommand {
                 return ConsoleServer.start(
                         client,
                         new ConsoleOptions(
-                                port, allowWrites, timeout, target.security(), () -> findings(target, timeout)));
+                                port,
+                                allowWrites,
+                                timeout,
+                                target.security(),
+                                () -> findings(target, timeout),
+                                () -> diagnose(target),
+                                certificateUser(target)));
             } catch (BindException e) {
                 throw new CommandException(
                         ExitCode.ERROR,
@@ -74,6 +96,40 @@ final class ConsoleCommand {
             var limits = target.limits();
             int receiveBytes = Math.min(limits.receiveBytes(), ConsoleServer.MAX_RECEIVE_BYTES);
             return target.with(new ClientConfig.Limits(Math.min(limits.sendBytes(), receiveBytes), receiveBytes));
+        }
+
+        private static List<String> diagnose(Target target) {
+            var diagnoses = new ArrayList<Supplier<Optional<String>>>();
+            for (var endpoint : target.endpoints()) {
+                diagnoses.add(() -> ConnectionDiagnosis.of(endpoint, target.encryption()));
+            }
+            try {
+                return ConnectionDiagnosis.within(DIAGNOSIS_LIMIT, diagnoses);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return List.of();
+            }
+        }
+
+        /// Returns the common name of the client certificate, or null if there is none or a token takes precedence.
+        private static @Nullable String certificateUser(Target target) {
+            var file = target.encryption().certificate();
+            if (file == null || !target.token().isEmpty()) {
+                return null;
+            }
+            try (var in = Files.newInputStream(file)) {
+                var certificate = (X509Certificate)
+                        CertificateFactory.getInstance("X.509").generateCertificate(in);
+                return new LdapName(certificate.getSubjectX500Principal().getName())
+                        .getRdns().stream()
+                                .filter(part -> part.getType().equals("CN"))
+                                .map(part -> part.getValue().toString())
+                                .reduce((_, last) -> last)
+                                .orElse(null);
+            } catch (IOException | CertificateException | InvalidNameException e) {
+                // Without the name, the page only lacks the list of readable ranges.
+                return null;
+            }
         }
 
         private static List<Finding> findings(Target target, Duration timeout) {

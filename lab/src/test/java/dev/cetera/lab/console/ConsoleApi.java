@@ -18,7 +18,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// A console in this JVM, and an HTTP client that has its token. Parameters are pairs of name and value.
@@ -32,12 +34,17 @@ final class ConsoleApi implements AutoCloseable {
     }
 
     ConsoleApi(Client client, boolean allowWrites, Duration timeout) throws IOException {
-        server = ConsoleServer.start(client, new ConsoleOptions(0, allowWrites, timeout, null, List::of));
+        server = ConsoleServer.start(
+                client, new ConsoleOptions(0, allowWrites, timeout, null, List::of, List::of, null));
         url = URI.create(server.url());
     }
 
     URI url() {
         return url;
+    }
+
+    Optional<String> checkCluster() {
+        return server.checkCluster();
     }
 
     String authorization() {
@@ -65,6 +72,35 @@ final class ConsoleApi implements AutoCloseable {
     int change(String name, Object... parameters) throws IOException, InterruptedException {
         var request = request(name).POST(HttpRequest.BodyPublishers.ofString(encode(parameters)));
         return http.send(request.build(), HttpResponse.BodyHandlers.ofString()).statusCode();
+    }
+
+    /// Returns the last message of a change, whether it succeeds or not.
+    String attempt(String name, Object... parameters) throws IOException, InterruptedException {
+        return lastLine(request(name).POST(HttpRequest.BodyPublishers.ofString(encode(parameters))));
+    }
+
+    /// Posts a file, and returns the last message.
+    String upload(String name, String file, Object... parameters) throws IOException, InterruptedException {
+        return lastLine(request(name + "?" + encode(parameters)).POST(HttpRequest.BodyPublishers.ofString(file)));
+    }
+
+    /// Returns the file of an export that completes.
+    String export(Object... parameters) throws IOException, InterruptedException {
+        var parts = get("export", parameters)
+                .body()
+                .lines()
+                .map(line -> JsonParser.parseString(line).getAsJsonObject())
+                .toList();
+        assertThat(parts.getLast().toString()).endsWith("\"done\":true}");
+        return parts.stream().map(part -> part.get("text").getAsString()).collect(Collectors.joining());
+    }
+
+    private String lastLine(HttpRequest.Builder request) throws IOException, InterruptedException {
+        return http.send(request.build(), HttpResponse.BodyHandlers.ofString())
+                .body()
+                .lines()
+                .toList()
+                .getLast();
     }
 
     /// Sends a request with exactly these headers, and returns the whole response.

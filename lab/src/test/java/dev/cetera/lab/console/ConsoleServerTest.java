@@ -11,10 +11,8 @@ import dev.cetera.client.Op;
 import dev.cetera.client.PutOption;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
-import dev.cetera.config.Config;
 import dev.cetera.console.ConsoleServer;
 import dev.cetera.console.value.ByteText;
-import dev.cetera.embed.Cetera;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
@@ -46,17 +44,9 @@ class ConsoleServerTest {
 
     @BeforeAll
     static void start() throws Exception {
-        var config = Config.ofFlags(
-                "--data-dir=" + EVIDENCE.directory().resolve("data"),
-                "--max-txn-ops=1000",
-                "--listen-peer-urls=http://127.0.0.1:0",
-                "--listen-client-urls=http://127.0.0.1:0",
-                "--advertise-client-urls=http://127.0.0.1:0");
-        var member = EVIDENCE.closing(Cetera.start(config, Throwable::printStackTrace));
-        member.awaitServing(60_000);
+        var member = EVIDENCE.closing(LocalMember.start(EVIDENCE.directory(), "--max-txn-ops=1000"));
         client = EVIDENCE.closing(Client.builder()
-                .endpoints("http://127.0.0.1:"
-                        + member.clientAddresses().getFirst().getPort())
+                .endpoints(member.endpoint())
                 .maxReceiveBytes(ConsoleServer.MAX_RECEIVE_BYTES / 8)
                 .connect());
         readOnly = EVIDENCE.closing(new ConsoleApi(client, false));
@@ -113,7 +103,26 @@ class ConsoleServerTest {
     void aReadOnlyConsoleRefusesEveryChange() throws Exception {
         long revision = put("read-only", "kept");
         Object[] parameters = {"key", "read-only", "prefix", "read", "value", "", "modRevision", revision};
-        for (var name : List.of("put", "delete", "delete-prefix", "compact", "move-leader", "defragment", "disarm")) {
+        for (var name : List.of(
+                "put",
+                "put-with-ttl",
+                "restore",
+                "import",
+                "import-plan",
+                "revoke",
+                "delete",
+                "delete-prefix",
+                "compact",
+                "move-leader",
+                "defragment",
+                "disarm")) {
+            assertThat(writable.raw("POST /api/" + name, host)).startsWith("HTTP/1.1 401");
+            assertThat(writable.raw(
+                            "POST /api/" + name,
+                            host,
+                            "Authorization: " + writable.authorization(),
+                            "Origin: http://example.com"))
+                    .startsWith(FORBIDDEN);
             assertThat(readOnly.change(name, parameters)).as(name).isEqualTo(403);
             assertThat(writable.get(name, parameters).statusCode()).as(name).isEqualTo(400);
         }
@@ -186,17 +195,31 @@ class ConsoleServerTest {
                             .peek(line -> assertThat(line).doesNotContain("hunter"))
                             .anyMatch(line -> line.contains("\"preview\":\"public\"")))
                     .isTrue();
-            for (var name : List.of("value", "source", "history", "diff", "tree", "space")) {
+            for (var name : List.of("value", "source", "history", "diff", "tree", "space", "head", "export")) {
                 assertThat(readOnly.get(name, "key", key, "prefix", key, "from", first)
                                 .body())
                         .doesNotContain("hunter");
             }
-            for (var name : List.of("value", "source", "diff")) {
-                assertThat(readOnly.get(name, "key", key, "from", first, "reveal", true)
+            for (var name : List.of("value", "source", "diff", "export")) {
+                assertThat(readOnly.get(name, "key", key, "prefix", key, "from", first, "reveal", true)
                                 .body())
                         .contains("hunter2");
             }
         }
+    }
+
+    @Test
+    void neitherSearchNorImportConfirmsAGuessOfASecret() throws Exception {
+        put("guess/secrets/a", "swordfish");
+        put("guess/public", "swordfish");
+        var found = readOnly.read("search", "prefix", "guess/", "text", "swordfish", "values", true, "reveal", true);
+        assertThat(found.get("matches").toString()).contains("guess/public").doesNotContain("secrets");
+        assertThat(found.get("skippedSecrets").getAsInt()).isEqualTo(1);
+        assertThat(readOnly.read("search", "prefix", "guess/", "text", "s", "values", true)
+                        .toString())
+                .contains("{\"key\":\"guess/secrets/a\",\"excerpt\":null}");
+        assertThat(writable.upload("import-plan", readOnly.export("prefix", "guess/", "reveal", true)))
+                .contains("\"differing\":1,\"unchanged\":1,\"differingKeys\":[\"guess/secrets/a\"]");
     }
 
     @Test
@@ -224,14 +247,19 @@ class ConsoleServerTest {
         for (int i = 0; i < 29; i++) {
             before = put("history", "{}");
         }
-        put("history", "{ }");
+        long previous = put("history", "{ }");
         var page = readOnly.read("history", "key", "history");
         assertThat(page.getAsJsonArray("versions")).hasSize(25);
         assertThat(page.get("end").getAsString()).isEqualTo("MORE");
         var rest = readOnly.read("history", "key", "history", "revision", before - 24);
         assertThat(rest.getAsJsonArray("versions")).hasSize(5);
         assertThat(rest.get("end").getAsString()).isEqualTo("CREATED");
-        assertThat(readOnly.get("diff", "key", "history", "from", before).body())
+        put("history-unrelated", "");
+        long last = put("history", "[]");
+        assertThat(readOnly.get("diff", "key", "history", "from", last - 1).body())
+                .startsWith("{\"from\":" + previous + ",\"to\":" + last + ",");
+        assertThat(readOnly.get("diff", "key", "history", "from", before, "to", previous)
+                        .body())
                 .contains("{\"change\":\"ADDED\",\"text\":\"{ }\"}");
     }
 
@@ -278,6 +306,7 @@ class ConsoleServerTest {
         assertThat(usage.get("keys").getAsInt()).isEqualTo(keys.size());
         assertThat(usage.get("bytes").getAsInt())
                 .isEqualTo(keys.stream().mapToInt(key -> key.length() + 1).sum());
+        assertThat(readOnly.get("export", "prefix", "tree/").body()).contains("TOO_LARGE", "25000 keys");
     }
 
     @Test
@@ -290,6 +319,16 @@ class ConsoleServerTest {
         assertThat(readOnly.get("value", "key", "large/0").body())
                 .hasSizeLessThan(70_000)
                 .contains("\"truncated\":true");
+        assertThat(readOnly.export("prefix", "large/")).hasSizeGreaterThan(6_000_000);
+        for (int i = 4; i < 12; i++) {
+            put("large/" + i, "x".repeat(1_500_000));
+        }
+        assertThat(readOnly.get("export", "prefix", "large/")
+                        .body()
+                        .lines()
+                        .toList()
+                        .getLast())
+                .contains("larger than 16 MiB");
         client.kv().delete(KeyRange.prefix("large/"));
     }
 }

@@ -2,7 +2,9 @@ package dev.cetera.lab.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.client.Auth;
 import dev.cetera.client.Client;
+import dev.cetera.client.KeyRange;
 import dev.cetera.client.Maintenance;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
@@ -51,10 +53,30 @@ class OlderReleasesInteropTest {
                 .isEqualTo(409);
         assertThat(console.change("delete-prefix", "prefix", "/a/", "revision", 3))
                 .isEqualTo(200);
+        assertThat(console.read("deletion", "key", "/a/b").get("revision").getAsInt())
+                .isEqualTo(4);
+        assertThat(console.change("restore", "key", "/a/b", "revision", 3, "modRevision", 0))
+                .isEqualTo(200);
+        assertThat(console.upload(
+                        "import", console.export("prefix", "/a/"), "prefix", "/c/", "revision", 5, "existing", "KEEP"))
+                .contains("\"written\":1");
+        assertThat(console.get("search", "text", "new", "values", true).body()).contains("/a/b", "/c/b");
         assertThat(console.change("defragment", "member", Long.toHexString(id))).isEqualTo(200);
         client.maintenance().raise(new Maintenance.Alarm(id, Maintenance.AlarmKind.NO_SPACE));
         assertThat(console.change("disarm", "member", Long.toHexString(id), "kind", "NO_SPACE"))
                 .isEqualTo(200);
         assertThat(client.maintenance().alarms().alarms()).isEmpty();
+
+        var auth = client.auth();
+        auth.addRole("root");
+        for (var name : List.of("root", "viewer")) {
+            auth.addUser(name, "password");
+            auth.grantRole(name, name);
+        }
+        auth.grantPermission("viewer", new Auth.Permission(Auth.Access.READ, KeyRange.of("/c/b")));
+        auth.enable();
+        assertThat(console.get("value", "key", "/a/b").body()).contains("NO_USER");
+        var viewer = evidence.closing(new ConsoleApi(evidence.closing(client.as("viewer", "password")), false));
+        assertThat(viewer.get("tree", "prefix", "/").body()).contains("[{\"key\":\"/c/\",\"keys\":1}]");
     }
 }

@@ -1,0 +1,112 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.EtcdException;
+import dev.cetera.client.GetOption;
+import dev.cetera.client.GetResponse;
+import dev.cetera.client.KV;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.Op;
+import dev.cetera.console.service.ConsoleException.Reason;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the start of the store's history, and the revision at which a key was deleted. Thread-safe.
+///
+/// etcd has no request for either. A watch from the oldest revision would make the member load its whole history, so
+/// this class reads a single key at many revisions instead.
+public final class Revisions {
+    private static final int DEFAULT_DENSITY = 1000;
+
+    private final KV kv;
+    private final int density;
+
+    /// The revisions that can be read.
+    public record Span(long oldest, long current) {}
+
+    /// The result of a search for a deletion.
+    ///
+    /// @param revision the revision that deleted the key; null if none was found or the key exists
+    public record Deletion(@Nullable Long revision) {}
+
+    public Revisions(KV kv) {
+        this(kv, DEFAULT_DENSITY);
+    }
+
+    /// Creates the service.
+    ///
+    /// @param density the distance between two probes is their age in revisions divided by this, and at least 1
+    public Revisions(KV kv, int density) {
+        this.kv = kv;
+        this.density = density;
+    }
+
+    /// Returns the revisions that can be read.
+    public Span span() {
+        var key = KeyRange.all().key();
+        return span(key, kv.get(probe(key, 0)).header().revision());
+    }
+
+    private Span span(Key key, long current) {
+        long compacted = 0;
+        long readable = current;
+        for (long next = 1; readable - compacted > 1; next = (compacted + readable) >>> 1) {
+            if (isCompacted(key, next)) {
+                compacted = next;
+            } else {
+                readable = next;
+            }
+        }
+        return new Span(readable, current);
+    }
+
+    private boolean isCompacted(Key key, long revision) {
+        try {
+            var _ = kv.get(probe(key, revision));
+            return false;
+        } catch (EtcdException e) {
+            if (ConsoleException.reason(e) != Reason.COMPACTED) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    /// Finds the latest deletion of a key. It can miss a key that existed for fewer revisions than lie between
+    /// two probes.
+    public Deletion deletion(Key key) {
+        var now = kv.get(probe(key, 0));
+        if (now.first().isPresent()) {
+            return new Deletion(null);
+        }
+        var span = span(key, now.header().revision());
+        return new Deletion(findDeletion(key, span.oldest(), span.current()));
+    }
+
+    /// Probes backward from `missingAt` to `oldest`, and then again between the first hit and the miss before it.
+    private @Nullable Long findDeletion(Key key, long oldest, long missingAt) {
+        long lastMiss = missingAt;
+        while (lastMiss > oldest) {
+            var revisions = new ArrayList<Long>();
+            for (long at = lastMiss; at > oldest && revisions.size() < BatchReader.BATCH_OPS; ) {
+                at = Math.max(oldest, at - Math.max(1, (missingAt - at) / density));
+                revisions.add(at);
+            }
+            var responses = new ArrayList<GetResponse>();
+            BatchReader.read(kv, revisions.stream().map(at -> probe(key, at)).toList(), responses::add);
+            for (int i = 0; i < revisions.size(); i++) {
+                long at = revisions.get(i);
+                if (responses.get(i).first().isPresent()) {
+                    return at + 1 == lastMiss ? Long.valueOf(lastMiss) : findDeletion(key, at, lastMiss);
+                }
+                lastMiss = at;
+            }
+        }
+        return null;
+    }
+
+    private static Op.Get probe(Key key, long revision) {
+        return Op.get(
+                KeyRange.of(key), GetOption.DEFAULTS.withRevision(revision).withKeysOnly());
+    }
+}
