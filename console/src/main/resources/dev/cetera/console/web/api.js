@@ -100,6 +100,22 @@ export function change(name, params) {
 }
 
 /**
+ * Passes on each message of a request that the caller starts. It fails if a message announces more and none follows.
+ * @param {string} name
+ * @param {Params} params
+ * @param {RequestInit} init
+ * @param {(message: any) => void} receive
+ */
+export async function stream(name, params, init, receive) {
+  let complete = false;
+  await exchange(`${name}?${encode(params)}`, init, (message) => {
+    complete = message.done !== false;
+    receive(message);
+  });
+  if (!complete) throw asApiError(null);
+}
+
+/**
  * Holds the latest message of a read or a stream. It repeats the request after a transient failure.
  * @param {string | null} name null to send nothing
  * @param {Params} params

@@ -37,6 +37,7 @@ export const kbd = tag("kbd");
 export const label = tag("label");
 export const li = tag("li");
 export const main = tag("main");
+export const mark = tag("mark");
 export const nav = tag("nav");
 export const p = tag("p");
 export const path = tag("path");

@@ -8,6 +8,7 @@ import { AccessView } from "./views/access.js";
 import { ClusterView } from "./views/cluster.js";
 import { KeysView } from "./views/keys.js";
 import { LeasesView } from "./views/leases.js";
+import { ReadableRanges } from "./views/scope.js";
 import { SpaceView } from "./views/space.js";
 import { WatchView } from "./views/watch.js";
 import { badge, Dialog, icon, loaded, useDialog } from "./widgets.js";
@@ -27,6 +28,7 @@ const VIEWS = [
 const SHORTCUTS = [
   ["1 – 6", "Switch view"],
   ["/", "Focus the search field"],
+  ["f", "Focus the field that finds text in keys"],
   ["↑ ↓ ← →", "Move in the key tree"],
   ["p", "Pause or resume the watch"],
   ["t", "Switch theme"],
@@ -115,6 +117,7 @@ function App() {
     ),
     main(
       `view-${current.name}`,
+      ["keys", "watch", "space"].includes(current.name) && h(ReadableRanges, { view: current.name }),
       loaded(settings, (data) => h(current.view, { query: route.query, settings: data })),
     ),
     openDialog,

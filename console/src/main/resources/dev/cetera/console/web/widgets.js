@@ -2,7 +2,7 @@
 import { h } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { asApiError } from "./api.js";
-import { a, button, dialog, div, form, h1, h2, header, input, p, path, section, span, svg } from "./dom.js";
+import { a, button, dialog, div, form, h1, h2, header, input, label, p, path, section, span, svg } from "./dom.js";
 import { table, tbody, th, thead, tr } from "./dom.js";
 import { navigate } from "./route.js";
 
@@ -33,6 +33,7 @@ const ICONS = {
 /** @type {Record<string, [IconName, string]>} */
 const FAILURES = {
   BAD_TOKEN: ["lock", "This page needs the console's token"],
+  NO_USER: ["lock", "The cluster requires a user"],
   NO_PERMISSION: ["lock", "No permission"],
   NOT_FOUND: ["empty", "Not found"],
   COMPACTED: ["leases", "This revision has been compacted"],
@@ -54,6 +55,23 @@ export function icon(name) {
  */
 export function notice(name, title, ...explanation) {
   return div({ class: "notice", role: "status" }, icon(name), h2("", title), ...explanation.map((part) => part && p("", part)));
+}
+
+/**
+ * A warning, or with the tone `good` a confirmation.
+ * @param {string} tone
+ * @param {Children[]} content
+ */
+export function banner(tone, ...content) {
+  return div({ class: `banner ${tone}`, role: "alert" }, icon(tone === "good" ? "check" : "warning"), span("grow", ...content));
+}
+
+/**
+ * Returns the message of a failed change.
+ * @param {import("./api.js").ApiError} error
+ */
+export function changeFailure({ reason, message }) {
+  return reason === "UNAVAILABLE" || reason === "OFFLINE" ? `The change may or may not have been applied: ${message}` : message;
 }
 
 /** @param {string} [text] */
@@ -143,10 +161,29 @@ export function segments(choices) {
 }
 
 /**
- * A field that edits a parameter of the URL when Enter is pressed.
- * @param {{name: string, query: URLSearchParams, placeholder: string, numeric?: boolean, clears?: string}} props
+ * @param {string} caption
+ * @param {{name: string, value?: string, required?: boolean, disabled?: boolean, pattern?: string}} attributes
+ * @param {(value: string) => void} setValue
  */
-export function QueryField({ name, query, placeholder, numeric, clears }) {
+export function textField(caption, attributes, setValue) {
+  return label("", caption, input({ ...attributes, autocomplete: "off", spellcheck: false, onInput: (event) => setValue(event.currentTarget.value) }));
+}
+
+/**
+ * @param {string} caption
+ * @param {string} name
+ * @param {boolean} checked
+ * @param {(checked: boolean) => void} setChecked
+ */
+export function checkbox(caption, name, checked, setChecked) {
+  return label("checkbox", input({ type: "checkbox", name, checked, onChange: (event) => setChecked(event.currentTarget.checked) }), caption);
+}
+
+/**
+ * A field that edits a parameter of the URL when Enter is pressed.
+ * @param {{name: string, query: URLSearchParams, placeholder: string, numeric?: boolean, clears?: string, shortcut?: string}} props
+ */
+export function QueryField({ name, query, placeholder, numeric, clears, shortcut }) {
   const current = query.get(name) ?? "";
   const [text, setText] = useState(current);
   useLayoutEffect(() => setText(current), [current]);
@@ -163,6 +200,7 @@ export function QueryField({ name, query, placeholder, numeric, clears }) {
       value: text,
       placeholder,
       "aria-label": placeholder,
+      "aria-keyshortcuts": shortcut,
       pattern: numeric ? "[0-9]{1,15}" : undefined,
       autocomplete: "off",
       spellcheck: false,
@@ -172,15 +210,41 @@ export function QueryField({ name, query, placeholder, numeric, clears }) {
 }
 
 /**
- * A modal dialog. With `submit` it confirms a change, stays open while that runs, and shows its failure. `submit`
- * resolves to false to keep the dialog open.
- * @param {{title: string, onClose: () => void, verb?: string, danger?: boolean, wide?: boolean,
- *   submit?: () => Promise<unknown>, children?: Children}} props
+ * While `active`, calls `onEscape` instead of letting Escape close the dialog, and asks before the page unloads.
+ * @param {boolean} active
+ * @param {() => void} onEscape
  */
-export function Dialog({ title, onClose, verb, danger, wide, submit, children }) {
+function useCloseGuard(active, onEscape) {
+  useLayoutEffect(() => {
+    if (!active) return undefined;
+    const controller = new AbortController();
+    const { signal } = controller;
+    // Browsers do not let a page refuse the dialog's cancel event twice in a row, so the key is intercepted too.
+    /** @param {Event} event */
+    const intercept = (event) => {
+      event.preventDefault();
+      onEscape();
+    };
+    addEventListener("keydown", (event) => event.key === "Escape" && !event.isComposing && intercept(event), { signal });
+    addEventListener("cancel", intercept, { signal, capture: true });
+    addEventListener("beforeunload", (event) => event.preventDefault(), { signal });
+    return () => controller.abort();
+  }, [active]);
+}
+
+/**
+ * A modal dialog. With `submit` it confirms a change, stays open while that runs, and shows its failure. `submit`
+ * resolves to false to keep the dialog open. While the dialog is `dirty`, Escape asks before it closes. With `onStop`,
+ * Escape and the Stop button call that and leave the dialog open.
+ * @param {{title: string, onClose: () => void, verb?: string, danger?: boolean, wide?: boolean, dirty?: boolean,
+ *   onStop?: () => void, submit?: () => Promise<unknown>, children?: Children}} props
+ */
+export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onStop, submit, children }) {
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState("");
+  const [asking, setAsking] = useState(false);
+  useCloseGuard(dirty || onStop !== undefined, onStop ?? (() => setAsking((previous) => !previous)));
   useLayoutEffect(() => element.current?.showModal(), []);
   const close = () => element.current?.close();
   /** @param {Event} event */
@@ -192,9 +256,7 @@ export function Dialog({ title, onClose, verb, danger, wide, submit, children })
     try {
       if ((await submit()) !== false) close();
     } catch (thrown) {
-      const { reason, message } = asApiError(thrown);
-      const unknown = reason === "UNAVAILABLE" || reason === "OFFLINE";
-      setError(unknown ? `The change may or may not have been applied: ${message}` : message);
+      setError(changeFailure(asApiError(thrown)));
     }
     setBusy(false);
   };
@@ -204,12 +266,19 @@ export function Dialog({ title, onClose, verb, danger, wide, submit, children })
       { onSubmit },
       h2("", title),
       children,
-      error && div({ class: "banner bad", role: "alert" }, icon("warning"), error),
-      div(
-        "actions",
-        action(verb ? "Cancel" : "Close", close),
-        verb && button({ class: `button ${danger ? "danger" : "primary"}`, disabled: busy || !submit }, busy ? "Working…" : verb),
-      ),
+      error && banner("bad", error),
+      asking && dirty
+        ? div(
+            { key: "discard", class: "banner warn discard", role: "alert" },
+            span("grow strong", "Discard your changes?"),
+            action("Keep editing", () => setAsking(false)),
+            action("Discard", close, "danger"),
+          )
+        : div(
+            "actions",
+            onStop ? action("Stop", onStop) : action(verb ? "Cancel" : "Close", close),
+            verb && button({ class: `button ${danger ? "danger" : "primary"}`, disabled: busy || !submit }, busy ? "Working…" : verb),
+          ),
     ),
   );
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.openqa.selenium.By;
+import org.openqa.selenium.Dimension;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
@@ -53,6 +54,7 @@ final class Browser implements AutoCloseable {
         if (new UnixSystem().getUid() == 0) {
             options.addArguments("--no-sandbox");
         }
+        options.setExperimentalOption("prefs", Map.of("download.default_directory", directory.toString()));
         options.setCapability(ChromeOptions.LOGGING_PREFS, Map.of(LogType.BROWSER, Level.SEVERE.getName()));
         service = new ChromeDriverService.Builder()
                 .usingDriverExecutable(onPath("chromedriver"))
@@ -119,6 +121,40 @@ final class Browser implements AutoCloseable {
             field.sendKeys(keys);
             return true;
         });
+    }
+
+    /// Selects a file in the page's file field.
+    void chooseFile(Path file) {
+        await("choose " + file, () -> {
+            driver.findElement(By.cssSelector("[type=file]")).sendKeys(file.toString());
+            return true;
+        });
+    }
+
+    /// Waits for a download, and moves it to `target`.
+    Path download(String name, Path target) throws IOException {
+        var file = directory.resolve(name);
+        await(name + " is downloaded", () -> Files.exists(file) && Files.size(file) > 0);
+        return Files.move(file, target);
+    }
+
+    void resize(int width, int height) {
+        driver.manage().window().setSize(new Dimension(width, height));
+        await(
+                "the page is " + width + " px wide",
+                () -> Long.valueOf(width).equals(driver.executeScript("return innerWidth")));
+    }
+
+    /// Waits until elements match, and each is at least `minWidth` wide and needs no horizontal scrolling.
+    void awaitFits(String selector, int minWidth) {
+        await(selector + " fits", () -> Boolean.TRUE.equals(driver.executeScript("""
+                const all = [...document.querySelectorAll(arguments[0])];
+                return all.length > 0 && all.every(e => {
+                  const box = e.getBoundingClientRect();
+                  return box.width >= arguments[1] && box.left >= 0 && box.right <= innerWidth
+                    && e.scrollWidth <= e.clientWidth + 1;
+                });
+                """, selector, minWidth)));
     }
 
     /// Presses keys in whatever has the focus.

@@ -73,8 +73,11 @@ class ConsoleInteropTest {
                 .timeout(Cluster.PATIENCE)
                 .connect());
         enableAuth(client.auth());
-        var root = startConsole(cluster, tls, "root", "--allow-writes", "--command-timeout=10s");
-        var reader = startConsole(cluster, tls, "reader", "--command-timeout=2s");
+        var root =
+                startConsole(cluster, tls, "root", "--user=root:password", "--allow-writes", "--command-timeout=10s");
+        var readerCertificate = authority.sign("reader", Wish.of("reader", "IP:127.0.0.1"));
+        var readerTls = new ClusterTls(authority.file(), readerCertificate.certificate(), readerCertificate.key());
+        var reader = startConsole(cluster, readerTls, "reader", "--command-timeout=2s");
 
         openWithToken(root);
         browseKeys(client);
@@ -82,7 +85,18 @@ class ConsoleInteropTest {
         revealSecret(client);
         editKeys(client);
         deleteKeys(client);
+        restoreDeletedKey(client);
+        createWithTtlAndRevoke(client);
+        search();
+        exportAndImport(client);
         showSpaceLeasesAndAccess(client);
+        if (server.equals("cetera")) {
+            // These steps test only the page, so one server is enough.
+            useShortcuts();
+            showAllOfALargeValue();
+            guardEdits(client);
+            useNarrowWindow(client);
+        }
         maintain(cluster, client);
         watchWhileTheLeaderIsKilled(cluster, client);
         showMissingPermissionsAndAnOutage(cluster, reader);
@@ -112,8 +126,7 @@ class ConsoleInteropTest {
                                 cluster.members().stream().map(Member::endpoint).toList()),
                 "--cacert=" + tls.authority(),
                 "--cert=" + tls.certificate(),
-                "--key=" + tls.key(),
-                "--user=" + user + ":password"));
+                "--key=" + tls.key()));
         command.addAll(List.of(flags));
         var out = evidence.directory().resolve(user + ".out");
         var err = evidence.directory().resolve(user + ".err");
@@ -134,10 +147,16 @@ class ConsoleInteropTest {
         browser.open(url);
         browser.awaitText("main", "Healthy", "3 of 3", "Leader", "Follower", "of 2 GiB", "No alarms");
         assertThat(browser.url()).doesNotContain("token");
+        browser.awaitText(".sidebar", "Changes allowed", "User root");
         browser.awaitCount(".chart canvas", 4);
         browser.await(
                 "the request rate is charted",
                 () -> browser.text("[aria-label=Requests] .legend").matches("m1 ?\\d.*"));
+        browser.press("2");
+        browser.awaitText("main", "The store is empty");
+    }
+
+    private static void useShortcuts() {
         var theme = browser.all("html").getFirst().getDomAttribute("data-theme");
         browser.press("t");
         browser.awaitCount("html[data-theme=" + theme + "]", 0);
@@ -145,8 +164,6 @@ class ConsoleInteropTest {
         browser.awaitText("dialog", "Keyboard shortcuts");
         browser.press(Keys.ESCAPE);
         browser.awaitCount("dialog", 0);
-        browser.press("2");
-        browser.awaitText("main", "The store is empty");
     }
 
     private static void browseKeys(Client client) {
@@ -155,6 +172,7 @@ class ConsoleInteropTest {
             client.kv().commit(Txn.of(puts.toArray(Op[]::new)));
         }
         long first = client.kv().put(CONFIG, "{\"replicas\":1}").header().revision();
+        client.kv().put("/many/100", "between");
         client.kv().put(CONFIG, "{\"replicas\":2}");
         browser.clickAt("//button[@title='Refresh']");
         browser.awaitText(".tree", "app/ 1", "many/ 300");
@@ -178,6 +196,7 @@ class ConsoleInteropTest {
         browser.click("History");
         browser.awaitText(".versions", "version 2", "version 1", "The key was created here");
         browser.awaitText(".diff", "- \"replicas\": 1 + \"replicas\": 2");
+        browser.awaitText(".changes", "Changes from revision " + first + " to revision " + (first + 2));
         browser.click("Value");
         browser.type("[name=revision]", "" + first, Keys.ENTER);
         browser.awaitText("main", "as of revision " + first, "{\"replicas\":1}");
@@ -204,8 +223,10 @@ class ConsoleInteropTest {
         browser.type("textarea", "00 ff");
         browser.confirm("Save");
         assertThat(valueOf(client, "/odd/binary").bytes()).containsExactly(0, 0xff);
+    }
 
-        browser.click("large");
+    private static void showAllOfALargeValue() {
+        browser.go("keys?key=/odd/large");
         browser.awaitText(".detail", "1.4 MiB", "Only the start of this value is shown");
         browser.click("Show all");
         browser.awaitText(".code", "789END");
@@ -270,6 +291,112 @@ class ConsoleInteropTest {
         assertThat(client.kv().get(KeyRange.prefix("/many/")).count()).isEqualTo(200);
     }
 
+    private static void restoreDeletedKey(Client client) {
+        browser.go("keys?prefix=/app/new");
+        browser.click("Look for a deleted key with this name");
+        browser.awaitText(".detail", "It was deleted at revision");
+        browser.click("Restore");
+        browser.awaitText(".code", "newer");
+        browser.awaitCount(".tree .row", 1);
+
+        client.kv().put("/app/new", "followed");
+        browser.awaitText(".code", "followed");
+        client.kv().delete("/app/new");
+        browser.awaitText("main", "It was deleted at revision", "No key starts with this prefix");
+    }
+
+    private static void guardEdits(Client client) {
+        browser.go("keys?key=" + CONFIG);
+        browser.click("Edit");
+        browser.awaitCount("textarea", 1);
+        assertThat(browser.all("textarea").getFirst().getDomProperty("value")).isEqualTo("{\n  \"replicas\": 2\n}");
+        browser.type("textarea", "{\"a\": }");
+        browser.press(Keys.ESCAPE, Keys.ESCAPE, Keys.ESCAPE);
+        browser.awaitText("dialog", "Discard your changes?");
+        browser.click("Keep editing");
+        browser.click("Save");
+        browser.awaitText("dialog", "not valid JSON", "line 1", "Save anyway");
+        assertThat(valueOf(client, CONFIG).string()).isEqualTo("{\"replicas\":2}");
+        browser.type("textarea", "{\"a\": 1}");
+        browser.confirm("Save");
+        assertThat(valueOf(client, CONFIG).string()).isEqualTo("{\"a\":1}");
+
+        browser.click("New key");
+        browser.type("textarea", "x");
+        browser.press(Keys.ESCAPE);
+        browser.confirm("Discard");
+    }
+
+    private static void createWithTtlAndRevoke(Client client) {
+
+        browser.click("New key");
+        browser.type("dialog [name=key]", "/ttl");
+        browser.type("textarea", "a: [");
+        browser.type("[name=ttl]", "3600");
+        browser.click("Create");
+        browser.awaitText("dialog", "not valid YAML");
+        browser.confirm("Create anyway");
+        browser.awaitText(".detail", "/ttl", "a: [");
+        browser.clickAt("//dl//a");
+        browser.awaitText("main", "of 1 h", "/ttl");
+        browser.click("Revoke");
+        browser.awaitText("dialog", "This deletes 1 key", "/ttl");
+        browser.confirm("Revoke");
+        assertThat(client.kv().get("/ttl").count()).isZero();
+    }
+
+    private static void search() {
+        browser.click("Keys");
+        browser.awaitCount("[name=find]", 1);
+        browser.press("f", "a", Keys.ENTER);
+        browser.awaitText(".search-status", "Stopped: 200 results");
+        browser.click("Continue");
+        browser.awaitText(".search-status", "205 results in 205 keys");
+        browser.type("[name=find]", "<script>", Keys.ENTER);
+        browser.awaitText(".search-status", "0 results in 205 keys");
+        browser.clickAt("//*[@name='values']");
+        browser.awaitText(".tree", "/odd/<img", "<script>alert", "1 result in 205 keys", "1 secret");
+        assertThat(browser.all("main img, main script")).isEmpty();
+    }
+
+    private void exportAndImport(Client client) throws Exception {
+        browser.go("keys?prefix=/odd/");
+        browser.click("Export");
+        browser.click("Export");
+        browser.awaitText("dialog", "Exported 3 keys");
+        browser.confirm("Close");
+        var file = browser.download("odd.json", evidence.directory().resolve("odd.json"));
+
+        client.kv().put("/copy/binary", "old");
+        browser.click("Import");
+        browser.chooseFile(
+                Files.writeString(evidence.directory().resolve("bad.json"), "{\"entries\": [{\"key\": \"a\"}]}"));
+        browser.awaitText("dialog", "entry 1 has no value");
+        browser.chooseFile(file);
+        browser.awaitText("dialog", "0 new, 0 different, 3 unchanged");
+        browser.type("dialog [name=prefix]", "/copy/");
+        browser.awaitText("dialog", "2 new, 1 different", "/copy/binary");
+        browser.clickAt("//*[@name='overwrite']");
+        browser.click("Import 3 keys");
+        browser.awaitText("dialog", "Imported 3 keys");
+        browser.confirm("Close");
+        assertThat(valueOf(client, "/copy/binary").bytes()).containsExactly(0, 0xff);
+        assertThat(client.kv().delete(KeyRange.prefix("/copy/")).deleted()).isEqualTo(3);
+    }
+
+    private static void useNarrowWindow(Client client) {
+        browser.resize(390, 844);
+        browser.go("leases");
+        browser.awaitFits("main, .table, td.backend, td.fill", 300);
+        browser.awaitFits("td .button", 40);
+        browser.go("keys?tab=history&key=" + CONFIG);
+        browser.awaitFits("main, .versions, .diff", 300);
+        browser.clickAt("//li[contains(., 'version 1')]/button[.='Restore']");
+        browser.awaitText(".versions", "version 4");
+        assertThat(valueOf(client, CONFIG).string()).isEqualTo("{\"replicas\":1}");
+        browser.resize(1400, 1200);
+    }
+
     private static void showSpaceLeasesAndAccess(Client client) {
         browser.click("Space");
         browser.awaitText(".ranking", "odd/ 1.4 MiB");
@@ -301,7 +428,12 @@ class ConsoleInteropTest {
         browser.awaitText(".figures", "Leader " + target.name());
 
         browser.click("Compact history");
-        browser.awaitText("dialog", "of 206 keys");
+        browser.awaitText("dialog", "The history reaches from revision 1 to");
+        assertThat(browser.all("dialog [name=revision]").getFirst().getDomProperty("value"))
+                .isEmpty();
+        assertThat(browser.all("dialog button:disabled")).hasSize(1);
+        browser.type("dialog [name=revision]", "10");
+        browser.awaitText("dialog", "This discards 9 revisions");
         browser.confirm("Compact");
         assertThatThrownBy(() -> client.kv().get(KeyRange.of(CONFIG), GetOption.DEFAULTS.withRevision(5)))
                 .hasMessageContaining("compacted");
@@ -347,7 +479,8 @@ class ConsoleInteropTest {
         browser.go("keys?key=" + CONFIG);
         browser.click("Edit");
         browser.type("textarea", "two members");
-        browser.confirm("Save");
+        browser.click("Save");
+        browser.confirm("Save anyway");
         assertThat(valueOf(client, CONFIG).string()).isEqualTo("two members");
         browser.click("Cluster");
         browser.awaitText("main", "Degraded", "2 of 3", "Unreachable");
@@ -355,20 +488,26 @@ class ConsoleInteropTest {
 
     private static void showMissingPermissionsAndAnOutage(Cluster cluster, String readerUrl) throws Exception {
         browser.open(readerUrl);
-        browser.awaitText(".sidebar", "Read-only", "User reader");
-        for (var view : List.of("Keys", "Watch", "Space", "Access")) {
-            browser.click(view);
-            browser.awaitText("main", view, "No permission");
-        }
+        browser.awaitText(".sidebar", "Read-only");
+        browser.click("Keys");
+        browser.awaitText("main", "Only what this user may read is shown: Prefix /app/", "config", "lock");
+        assertThat(browser.text(".tree")).doesNotContain("many");
+        browser.click("Watch");
+        browser.awaitText("main", "Live");
+        browser.click("Space");
+        browser.awaitText("main", "in 2 keys");
+        browser.click("Access");
+        browser.awaitText("main", "Access", "No permission");
         browser.go("keys?prefix=/app/&key=" + CONFIG);
         browser.awaitText("main", "lock", "two members");
-        assertThat(browser.text("main")).doesNotContain("Edit", "Delete", "New key");
+        assertThat(browser.text("main")).doesNotContain("Edit", "Delete", "New key", "Import");
 
         for (var member : cluster.running()) {
             member.kill();
         }
         browser.click("Cluster");
-        browser.awaitText("main", "The cluster is unavailable");
+        browser.awaitText(
+                "main", "The cluster is unavailable", cluster.member(0).endpoint() + ": connection refused");
         browser.open("about:blank");
     }
 

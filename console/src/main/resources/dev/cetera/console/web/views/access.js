@@ -1,12 +1,12 @@
 // The Access view: users, roles and permissions.
 import { h } from "preact";
 import { useResource } from "../api.js";
-import { a, code, div, p, span, td, tr } from "../dom.js";
+import { div, p, span, td, tr } from "../dom.js";
 import { number } from "../format.js";
-import { link } from "../route.js";
 import { badge, card, dataTable, loaded, pageHeader, QueryField } from "../widgets.js";
+import { grantKeys } from "./scope.js";
 
-/** @typedef {{access: string, scope: "KEY" | "PREFIX" | "FROM" | "RANGE" | "ALL", key: string, end: string}} Grant */
+/** @typedef {import("./scope.js").Grant} Grant */
 /** @typedef {{name: string, roles: string[]}} User */
 /** @typedef {{name: string, grants: Grant[]}} Role */
 /** @typedef {{enabled: boolean | null, users: User[], userCount: number, roles: Role[], roleCount: number}} Listing */
@@ -15,15 +15,9 @@ import { badge, card, dataTable, loaded, pageHeader, QueryField } from "../widge
 const ACCESS = { READ: "Read", WRITE: "Write" };
 
 /** @param {Grant} grant */
-function grantLine({ access, scope, key, end }) {
-  const keys = {
-    ALL: ["All keys"],
-    KEY: ["Key ", a({ href: link("keys", { key }) }, code("key", key))],
-    PREFIX: ["Prefix ", a({ href: link("keys", { prefix: key }) }, code("key", key))],
-    FROM: ["From ", code("key", key)],
-    RANGE: ["From ", code("key", key), " to before ", code("key", end)],
-  };
-  return div("grant", badge(access === "READ" ? "" : "warn", ACCESS[access] ?? "Read and write"), span("", keys[scope]));
+function grantLine(grant) {
+  const { access } = grant;
+  return div("grant", badge(access === "READ" ? "" : "warn", ACCESS[access] ?? "Read and write"), span("", grantKeys(grant, "keys")));
 }
 
 /** @param {Role} role */

@@ -7,6 +7,7 @@ import { bytes, compact, latency, number, seriesColor } from "../format.js";
 import { action, badge, card, dataTable, icon, loaded, meter, pageHeader, useDialog } from "../widgets.js";
 import { Chart } from "./chart.js";
 import { Compact, Defragment, Disarm, MoveLeader } from "./maintenance.js";
+import { ReadFailure } from "./scope.js";
 
 /** @typedef {{version: string, revision: number, raftTerm: number, lag: number, dbSize: number, dbSizeInUse: number, quota: number}} Status */
 /** @typedef {{id: string, name: string, endpoint: string, role: "LEADER" | "FOLLOWER" | "LEARNER", status: Status | null, problem: {reason: string, message: string} | null}} Member */
@@ -20,12 +21,17 @@ const ROLES = { LEADER: "Leader", FOLLOWER: "Follower", LEARNER: "Learner" };
 /** @type {Record<string, string>} */
 const SEVERITY_TONES = { UNSAFE: "bad", WARNING: "warn" };
 
+/** @param {Member["problem"]} problem */
+function isDenied(problem) {
+  return problem?.reason === "NO_PERMISSION" || problem?.reason === "NO_USER";
+}
+
 /**
  * @param {Overview} overview
  * @returns {[string, string]} tone and text
  */
 function health({ members, alarms }) {
-  if (members.every(({ problem }) => problem?.reason === "NO_PERMISSION")) return ["", "Unknown"];
+  if (members.every(({ problem }) => isDenied(problem))) return ["", "Unknown"];
   if (alarms?.length) return ["bad", "Alarm"];
   // Reading the alarms needs a leader, which may be unreachable from here.
   if (alarms === null && !members.some(({ role }) => role === "LEADER")) return ["bad", "No leader"];
@@ -80,7 +86,7 @@ function memberRow({ id, name, endpoint, role, status, problem }, index, actions
         td("right nowrap", actions),
       ]
     : [
-        td("", badge("bad", problem?.reason === "NO_PERMISSION" ? "No permission" : "Unreachable")),
+        td("", badge("bad", isDenied(problem) ? "No permission" : "Unreachable")),
         td({ class: "muted", colSpan: 4 }, problem?.message),
       ];
   return tr({ key: id }, identity, state);
@@ -161,6 +167,7 @@ export function ClusterView({ settings: { allowWrites } }) {
   const show = (data) =>
     div(
       "stack",
+      h(ReadFailure, { key: health(data)[1] }),
       data.alarms?.map((alarm) => alarmBanner(alarm, data.members)),
       figures(data),
       card(

@@ -2,14 +2,15 @@
 import { h } from "preact";
 import { useState } from "preact/hooks";
 import { asApiError, change, read, useResource } from "../api.js";
-import { code, div, input, label, p, textarea } from "../dom.js";
+import { code, div, label, p, textarea } from "../dom.js";
 import { count, number } from "../format.js";
 import { navigate } from "../route.js";
-import { Dialog, icon, loaded } from "../widgets.js";
+import { banner, checkbox, Dialog, icon, loaded, textField } from "../widgets.js";
 import { codeBlock } from "./code.js";
 
 /** @typedef {{onClose: () => void, onDone: () => void}} Callbacks */
 /** @typedef {import("./detail.js").Detail} Detail */
+/** @typedef {{modRevision: number, format: string, text: string, indented: string | null, syntax: string | null}} Source */
 /** @typedef {{modRevision: number, rendering: import("./code.js").Rendering | null}} Conflict */
 
 /**
@@ -72,22 +73,57 @@ function valueField(caption, value, setValue) {
   return label("", caption, textarea({ name: "value", class: "code", value, spellcheck: false, onInput: (event) => setValue(event.currentTarget.value) }));
 }
 
+/**
+ * Lets the server check the syntax of `text`. After a warning, the same text is saved without the check.
+ * @param {string} text
+ * @returns {[import("../dom.js").Children, (save: (check: boolean) => Promise<boolean>) => Promise<boolean>]}
+ */
+function useSyntaxCheck(text) {
+  const [warning, setWarning] = useState(/** @type {{text: string, message: string} | null} */ (null));
+  const warned = warning?.text === text;
+  return [
+    warned && banner("warn", `Not saved: ${warning.message}`),
+    async (save) => {
+      try {
+        return await save(!warned);
+      } catch (thrown) {
+        const { reason, message } = asApiError(thrown);
+        if (reason !== "INVALID_SYNTAX") throw thrown;
+        setWarning({ text, message });
+        return false;
+      }
+    },
+  ];
+}
+
 /** @param {Callbacks & {name: string, reveal: boolean}} props */
 export function EditKey({ name, reveal, onClose, onDone }) {
-  /** @type {import("../api.js").Resource<{modRevision: number, format: string, text: string}>} */
+  /** @type {import("../api.js").Resource<Source>} */
   const source = useResource("source", { key: name, reveal });
   const [typed, setTyped] = useState(/** @type {string | null} */ (null));
+  const [oneLine, setOneLine] = useState(true);
   const { data } = source;
+  const initial = data?.indented ?? data?.text ?? "";
+  const text = typed ?? initial;
+  const dirty = text !== initial;
   const [conflict, attempt] = useCompareAndSwap(name, { reveal, format: data?.format });
-  const submit =
-    data && (async () => (await attempt("put", { value: typed ?? data.text, format: data.format, modRevision: data.modRevision })) && onDone());
+  const [warning, checked] = useSyntaxCheck(text);
+  /** @param {Source} stored */
+  const save = async ({ modRevision, format, syntax, indented, text: original }) => {
+    const compact = indented !== null && oneLine;
+    const value = compact && !dirty ? { value: original } : { value: text, compact };
+    return (await checked((check) => attempt("put", { ...value, format, syntax, check, modRevision }))) && onDone();
+  };
+  const verb = conflict ? "Overwrite" : warning ? "Save anyway" : "Save";
   return h(
     Dialog,
-    { title: "Edit value", verb: conflict ? "Overwrite" : "Save", danger: conflict !== null, wide: true, submit, onClose },
+    { title: "Edit value", verb, danger: verb !== "Save", wide: true, dirty, submit: data && (() => save(data)), onClose },
     p("", code("key", name)),
-    loaded(source, ({ format, text }) =>
-      sides(conflict, valueField(format === "HEX" ? "Your value, as hexadecimal bytes" : "Your value", typed ?? text, setTyped)),
-    ),
+    loaded(source, ({ format, indented }) => [
+      sides(conflict, valueField(format === "HEX" ? "Your value, as hexadecimal bytes" : "Your value", text, setTyped)),
+      indented !== null && checkbox("Save the JSON on one line, as it is stored", "oneLine", oneLine, setOneLine),
+    ]),
+    warning,
   );
 }
 
@@ -95,9 +131,12 @@ export function EditKey({ name, reveal, onClose, onDone }) {
 export function NewKey({ prefix, onClose, onDone }) {
   const [key, setKey] = useState(prefix);
   const [value, setValue] = useState("");
-  const submit = async () => {
+  const [ttl, setTtl] = useState("");
+  const [warning, checked] = useSyntaxCheck(value);
+  /** @param {boolean} check */
+  const create = async (check) => {
     try {
-      await change("put", { key, value, modRevision: 0 });
+      await (ttl ? change("put-with-ttl", { key, value, check, ttl }) : change("put", { key, value, check, modRevision: 0 }));
     } catch (thrown) {
       const error = asApiError(thrown);
       if (error.reason === "CONFLICT") error.message = "This key already exists. Nothing was changed.";
@@ -105,12 +144,16 @@ export function NewKey({ prefix, onClose, onDone }) {
     }
     navigate({ key, tab: null, from: null, to: null });
     onDone();
+    return true;
   };
+  const dirty = key !== prefix || value !== "" || ttl !== "";
   return h(
     Dialog,
-    { title: "New key", verb: "Create", wide: true, submit, onClose },
-    label("", "Key", input({ name: "key", value: key, required: true, autocomplete: "off", spellcheck: false, onInput: (event) => setKey(event.currentTarget.value) })),
+    { title: "New key", verb: warning ? "Create anyway" : "Create", danger: Boolean(warning), wide: true, dirty, submit: () => checked(create), onClose },
+    textField("Key", { name: "key", value: key, required: true }, setKey),
     valueField("Value", value, setValue),
+    textField("TTL in seconds; empty for a key that does not expire", { name: "ttl", value: ttl, pattern: "[0-9]{1,10}" }, setTtl),
+    warning,
   );
 }
 

@@ -2,9 +2,9 @@
 import { h } from "preact";
 import { useState } from "preact/hooks";
 import { change, useResource } from "../api.js";
-import { input, label, p } from "../dom.js";
+import { p } from "../dom.js";
 import { bytes, count, number } from "../format.js";
-import { Dialog, loaded } from "../widgets.js";
+import { banner, Dialog, loaded, textField } from "../widgets.js";
 
 /** @typedef {{onClose: () => void, onDone: () => void}} Callbacks */
 /** @typedef {import("./cluster.js").Member} Member */
@@ -45,24 +45,35 @@ export function Disarm({ alarm, description, onClose, onDone }) {
   );
 }
 
-/** @param {Callbacks} props */
+/**
+ * The revision has no default, because a compaction cannot be undone.
+ * @param {Callbacks} props
+ */
 export function Compact({ onClose, onDone }) {
-  /** @type {import("../api.js").Resource<{keys: number, revision: number}>} */
-  const store = useResource("count", {});
-  const [typed, setTyped] = useState(/** @type {string | null} */ (null));
-  const revision = typed ?? store.data?.revision;
-  const submit = store.data && (() => change("compact", { revision }).then(onDone));
+  /** @type {import("../api.js").Resource<{oldest: number, current: number}>} */
+  const history = useResource("revisions", {});
+  const [typed, setTyped] = useState("");
+  const revision = /^\d{1,15}$/.test(typed) ? Number(typed) : 0;
+  const valid = history.data && revision > history.data.oldest && revision <= history.data.current;
+  const submit = valid ? () => change("compact", { revision }).then(onDone) : undefined;
+  /** @param {{oldest: number, current: number}} span */
+  const effect = ({ oldest, current }) => {
+    if (!valid) return typed && p("muted", `Enter a revision from ${oldest + 1} to ${current}.`);
+    if (revision === current) return banner("warn", "This discards all history.");
+    return p("strong", `This discards ${count(revision - oldest, "revision")} and keeps the last ${number(current - revision + 1)}.`);
+  };
   return h(
     Dialog,
     { title: "Compact the history?", verb: "Compact", danger: true, submit, onClose },
-    loaded(store, (data) => [
-      p("", `This permanently discards the earlier versions of ${count(data.keys, "key")} and of all deleted keys.`),
-      p("", "Current values stay. Watches and reads of an earlier revision will fail."),
-      label(
-        "",
-        `Keep the history from revision (now ${number(data.revision)})`,
-        input({ name: "revision", value: revision, required: true, pattern: "[0-9]+", onInput: (event) => setTyped(event.currentTarget.value) }),
-      ),
-    ]),
+    loaded(history, (span) =>
+      span.oldest === span.current
+        ? p("", "There is no history to discard.")
+        : [
+            p("", `The history reaches from revision ${number(span.oldest)} to ${number(span.current)}. Discarded versions and deleted keys cannot be restored.`),
+            p("", "Current values stay. Watches and reads of an earlier revision will fail."),
+            textField("Keep the history from revision", { name: "revision", value: typed, required: true }, setTyped),
+            effect(span),
+          ],
+    ),
   );
 }

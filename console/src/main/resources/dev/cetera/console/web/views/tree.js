@@ -83,7 +83,10 @@ function Page(props) {
     if (!first) return div({ class: "row more", style: { "--depth": depth } }, error?.message ?? "Loading…");
     return error ? failure(error, "Search for a prefix that this user may read.") : loading();
   }
-  if (first && !data.entries.length) return notice("empty", "No keys", prefix ? "No key starts with this prefix." : "The store is empty.");
+  if (first && !data.entries.length) {
+    const deleted = prefix && !context.revision && a({ href: linkWith({ key: prefix }) }, "Look for a deleted key with this name");
+    return notice("empty", "No keys", prefix ? "No key starts with this prefix." : "The store is empty.", deleted);
+  }
   const alone = !from && data.entries.length === 1;
   return [
     data.entries.map((entry) =>
@@ -94,7 +97,7 @@ function Page(props) {
 }
 
 /** @param {KeyboardEvent & {currentTarget: HTMLElement}} event */
-function onKeyDown(event) {
+export function onTreeKeyDown(event) {
   const rows = [...event.currentTarget.querySelectorAll("[role=treeitem]")].filter((row) => row instanceof HTMLElement);
   const index = rows.findIndex((row) => row === event.target);
   const row = rows[index];
@@ -119,7 +122,7 @@ function onKeyDown(event) {
 /** @param {{prefix: string, context: Context}} props */
 export function Tree({ prefix, context }) {
   return div(
-    { class: "tree", role: "tree", "aria-label": "Keys", tabIndex: 0, onKeyDown },
+    { class: "tree", role: "tree", "aria-label": "Keys", tabIndex: 0, onKeyDown: onTreeKeyDown },
     h(Page, { key: prefix, prefix, from: "", depth: 0, context }),
   );
 }

@@ -6,6 +6,7 @@ import { a, button, code, div, li, p, span, td, tr, ul } from "../dom.js";
 import { bytes, clock, count, number } from "../format.js";
 import { link } from "../route.js";
 import { badge, card, dataTable, icon, loaded, meter, notice, pageHeader, QueryField } from "../widgets.js";
+import { ReadFailure } from "./scope.js";
 
 /** @typedef {{number: number, type: "CREATE" | "UPDATE" | "DELETE", key: string, revision: number, size: number, preview: string | null}} Change */
 /** @typedef {{changes: Change[], total: number, busiest: {prefix: string, changes: number}[], connected: boolean}} Update */
@@ -84,6 +85,7 @@ function Stream({ query }) {
       feed.data && state(feed.data),
       button({ class: "button", onClick: toggle, "aria-keyshortcuts": "p" }, paused ? "Resume" : "Pause"),
     ),
+    feed.data?.connected === false && h(ReadFailure, null),
     loaded(feed, show, "Enter a prefix that this user may read."),
   ];
 }

@@ -1,0 +1,57 @@
+// Restores an earlier version of a key, or a deleted key, with one click.
+import { useState } from "preact/hooks";
+import { asApiError, change, useResource } from "../api.js";
+import { a } from "../dom.js";
+import { number } from "../format.js";
+import { linkWith, navigate } from "../route.js";
+import { action, banner, changeFailure, loaded, notice } from "../widgets.js";
+
+/** @typedef {(revision: number, modRevision: number) => void} Restore */
+
+/**
+ * Returns the banner of a failed restore, and a function that writes the value as of `revision` if the key is still
+ * at `modRevision`.
+ * @param {string} key
+ * @param {() => void} onDone
+ * @returns {[import("../dom.js").Children, Restore]}
+ */
+export function useRestore(key, onDone) {
+  const [busy, setBusy] = useState(false);
+  const [error, setError] = useState("");
+  return [
+    error && banner("bad", `Restore failed: ${error}`),
+    async (revision, modRevision) => {
+      if (busy) return;
+      setBusy(true);
+      setError("");
+      try {
+        await change("restore", { key, revision, modRevision });
+        navigate({ revision: null, from: null, to: null });
+      } catch (thrown) {
+        setError(changeFailure(asApiError(thrown)));
+      }
+      setBusy(false);
+      onDone();
+    },
+  ];
+}
+
+/**
+ * Stands in for a key that does not exist, and offers its last version if the history has one.
+ * @param {{name: string, generation: number, restore: Restore | null}} props
+ */
+export function MissingKey({ name, generation, restore }) {
+  /** @type {import("../api.js").Resource<{revision: number | null}>} */
+  const deletion = useResource("deletion", { key: name }, { generation });
+  return loaded(deletion, ({ revision }) =>
+    revision === null
+      ? notice("empty", "This key does not exist", "No deleted version was found. If you know when it existed, enter that revision.")
+      : notice(
+          "empty",
+          "This key does not exist",
+          `It was deleted at revision ${number(revision)}.`,
+          a({ href: linkWith({ revision: revision - 1 }) }, "View its last version"),
+          restore && action("Restore", () => restore(revision - 1, 0), "primary"),
+        ),
+  );
+}
