@@ -12,9 +12,9 @@ import java.util.Properties;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The files of the page, from the class path: its own, and below `/lib/NAME/` those of WebJars. Stateless.
+/// Loads the page's static files from the class path. Paths under `/lib/NAME/` come from WebJars. Stateless.
 final class Assets {
-    /// No segment starts with a dot, so a path cannot leave its directory.
+    /// Matches an asset path. No segment may start with a dot, which prevents directory traversal.
     private static final Pattern PATH =
             Pattern.compile("(?:/lib/(preact|uplot|d3-hierarchy))?((?:/\\w[\\w.-]{0,60}){1,5}\\.(html|js|css|svg))");
 
@@ -51,7 +51,8 @@ final class Assets {
         return "/META-INF/resources/webjars/" + name + "/" + properties.getProperty("version");
     }
 
-    /// Returns a policy that allows the page's own files and its import map, and no markup built from strings.
+    /// Returns a Content-Security-Policy that allows only the console's files and import map, and forbids HTML from
+    /// strings.
     static String contentSecurityPolicy() throws IOException {
         var page = new String(Objects.requireNonNull(find("/")).content(), UTF_8);
         var importMap = IMPORT_MAP.matcher(page).results().findFirst().orElseThrow();

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// @param port the loopback port; 0 for a free one
 /// @param allowWrites whether requests may change the cluster
 /// @param timeout the deadline of each request to the cluster
-/// @param tls for members' metrics; null for cleartext
-/// @param doctor examines the cluster; it is called by one thread at a time
+/// @param tls the TLS context for fetching members' metrics; null for cleartext
+/// @param doctor runs the cluster checks; it is called by one thread at a time
 /// @param diagnosis returns a line `ENDPOINT: CAUSE` for each endpoint that it cannot reach
 /// @param certificateUser the common name of the client certificate, which is the user unless the client logs in
 public record ConsoleOptions(

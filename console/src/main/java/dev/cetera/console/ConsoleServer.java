@@ -32,7 +32,7 @@ public final class ConsoleServer implements AutoCloseable {
     private static final int MAX_REQUESTS = 8;
     private static final int MAX_STREAMS = 4;
 
-    /// The JDK's server reads these once, when its first instance is created.
+    /// System properties that the JDK's HTTP server reads once, when its first instance is created.
     private static final Map<String, String> SERVER_PROPERTIES = Map.of(
             "sun.net.httpserver.nodelay", "true",
             "sun.net.httpserver.maxReqTime", "60",
@@ -58,9 +58,9 @@ public final class ConsoleServer implements AutoCloseable {
         this.outages = new Outages(client, options.diagnosis());
     }
 
-    /// Starts a console for the cluster of `client`, which stays the caller's to close.
+    /// Starts a console for the cluster of `client`. The caller remains responsible for closing the client.
     ///
-    /// @throws java.net.BindException if the port is taken
+    /// @throws java.net.BindException if the port is in use
     public static ConsoleServer start(Client client, ConsoleOptions options) throws IOException {
         SERVER_PROPERTIES.forEach(System.getProperties()::putIfAbsent);
         var server = new ConsoleServer(client, options);
@@ -70,7 +70,7 @@ public final class ConsoleServer implements AutoCloseable {
         return server;
     }
 
-    /// Returns the URL to open. The token is in its fragment, which browsers send to no server.
+    /// Returns the URL to open. The token is in the fragment, which browsers do not send in requests.
     public String url() {
         var address = http.getAddress();
         return "http://" + address.getAddress().getHostAddress() + ":" + address.getPort() + "/#token=" + guard.token();

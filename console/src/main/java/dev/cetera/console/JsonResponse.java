@@ -10,8 +10,8 @@ import dev.cetera.console.service.Sink;
 import java.io.IOException;
 import java.util.Map;
 
-/// A response of JSON messages, one a line. A failure is the last message, and also the HTTP status if it is the first.
-/// Confined to the thread of its request.
+/// Writes a response as newline-delimited JSON. An error is sent as the last message, and sets the HTTP status if
+/// nothing has been sent yet. Confined to the thread of its request.
 final class JsonResponse implements Sink {
     private static final Gson GSON = new GsonBuilder().serializeNulls().create();
 

@@ -19,7 +19,8 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The URL-encoded parameters of a request, from its query or its body. A malformed one is a bad request. Immutable.
+/// The URL-encoded parameters of a request, from its query or its body. A malformed parameter fails the request with
+/// `BAD_REQUEST`. Immutable.
 final class Parameters {
     private static final int MAX_PARAMETERS = 16;
 
@@ -44,7 +45,7 @@ final class Parameters {
         }
     }
 
-    /// Returns a parameter; empty if it is missing.
+    /// Returns a parameter, or the empty string if it is missing.
     String text(String name) {
         return values.getOrDefault(name, "");
     }
@@ -61,7 +62,7 @@ final class Parameters {
         return ByteText.parseKey(text(name));
     }
 
-    /// Returns a number that is not negative; 0 if it is missing.
+    /// Returns a non-negative number, or 0 if the parameter is missing.
     long number(String name) {
         return text(name).isEmpty() ? 0 : requiredNumber(name);
     }

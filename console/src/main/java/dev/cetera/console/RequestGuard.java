@@ -11,12 +11,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Keeps other web sites and other users of the machine away from the cluster.
+/// Rejects requests from other web sites and from other users of the machine.
 ///
-/// The Host check stops DNS rebinding and the Origin check cross-site requests. The token travels in a header and not
-/// in a cookie, because browsers send a cookie to every port of a host. Immutable.
+/// The Host check prevents DNS rebinding, and the Origin check prevents cross-site requests. The token is sent in a
+/// header rather than a cookie, because browsers send a cookie to every port of a host. Immutable.
 final class RequestGuard {
-    /// With any port, because an SSH tunnel may have another one.
+    /// Matches a loopback host with any port, because an SSH tunnel may use a different local port.
     private static final Pattern LOOPBACK_HOST = Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d{1,5})?");
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -33,7 +33,7 @@ final class RequestGuard {
         return token;
     }
 
-    /// Checks what every request must satisfy.
+    /// Checks the Host and Origin headers. Applies to every request.
     void checkOrigin(Headers headers) {
         var hosts = headers.get("Host");
         if (hosts == null
@@ -47,7 +47,7 @@ final class RequestGuard {
         }
     }
 
-    /// Checks a request for anything but the page's own files.
+    /// Checks the bearer token. Applies to every request except those for static files.
     void checkToken(Headers headers) {
         var given = String.valueOf(headers.getFirst("Authorization"));
         if (!MessageDigest.isEqual(("Bearer " + token).getBytes(UTF_8), given.getBytes(UTF_8))) {

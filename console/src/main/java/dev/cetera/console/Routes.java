@@ -33,7 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The operations below `/api/`, by name. Each one's kind decides which guards apply to it. Immutable.
+/// The operations under `/api/`, by name. A route's kind determines which guards apply to it. Immutable.
 final class Routes {
     private static final Duration SAMPLE_LIFETIME = Duration.ofSeconds(1);
     private static final Duration FINDINGS_LIFETIME = Duration.ofSeconds(10);
@@ -41,7 +41,8 @@ final class Routes {
     private final Map<String, Route> routes = new HashMap<>();
     private final ReadPermissions permissions;
 
-    /// What a route does.
+    /// The kind of a route, which determines its HTTP method, its concurrency limit and whether it needs
+    /// `--allow-writes`.
     enum Kind {
         READ,
         STREAM,
@@ -55,10 +56,10 @@ final class Routes {
         void handle(Parameters parameters, Sink sink) throws IOException, InterruptedException;
     }
 
-    /// An operation.
+    /// An API operation.
     record Route(Kind kind, Handler handler) {}
 
-    /// What the page needs to know about this console.
+    /// The console's settings, as sent to the page.
     record Settings(List<String> endpoints, @Nullable String user, boolean allowWrites) {}
 
     Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
@@ -144,7 +145,7 @@ final class Routes {
     }
 
     private void addClusterRoutes(Client client, MetricsClient metrics, ConsoleOptions options) {
-        // A member that is down delays each sample by this much.
+        // An unreachable member delays each sample by this timeout.
         var probeTimeout = options.timeout().dividedBy(2);
         var members = new Members(client, probeTimeout);
         var overview =

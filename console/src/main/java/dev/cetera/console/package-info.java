@@ -1,4 +1,4 @@
-/// The web console's HTTP server: its guards, its routes and the files of the page.
+/// The web console's HTTP server: request guards, routes and static files.
 @NullMarked
 package dev.cetera.console;
 

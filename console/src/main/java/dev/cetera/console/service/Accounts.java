@@ -10,7 +10,7 @@ import dev.cetera.console.value.ByteText;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Lists users and roles. Each one costs a request, so their number is limited. Thread-safe.
+/// Lists users and roles. Each needs its own request, so the listing is limited. Thread-safe.
 public final class Accounts {
     private static final int MAX_LISTED = 200;
 
@@ -19,7 +19,7 @@ public final class Accounts {
     /// A user and its roles.
     public record User(String name, List<String> roles) {}
 
-    /// Which keys a permission covers.
+    /// The kind of key range that a permission covers.
     public enum Scope {
         KEY,
         PREFIX,
@@ -34,7 +34,7 @@ public final class Accounts {
     /// A role and its permissions.
     public record Role(String name, List<Grant> grants) {}
 
-    /// The first users and roles whose names contain a text, and how many there are.
+    /// The first users and roles that match a filter, and the total numbers of matches.
     ///
     /// @param enabled whether authentication is enabled; null if the cluster cannot report it
     public record Listing(

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Shares a result, or a failure, among the requests of a short time, so that more open pages cause no more load.
+/// Caches a result or a failure for a short time, so that additional open pages add no load on the cluster.
 /// Thread-safe; the source is called by one thread at a time.
 public final class Cached<T> {
     private final Duration lifetime;
@@ -17,7 +17,7 @@ public final class Cached<T> {
         this.source = source;
     }
 
-    /// Returns the recent result, or a new one.
+    /// Returns the cached result, or calls the source if it has expired.
     public synchronized T get() {
         if (outcome == null || System.nanoTime() - expiry > 0) {
             try {
@@ -33,7 +33,7 @@ public final class Cached<T> {
         return outcome.get();
     }
 
-    /// Discards the recent result, after a change.
+    /// Discards the cached result.
     public synchronized void invalidate() {
         outcome = null;
     }

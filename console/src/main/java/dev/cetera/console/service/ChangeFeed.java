@@ -31,7 +31,7 @@ public final class ChangeFeed {
     private static final int MAX_WATCHES = 64;
     private static final int MAX_PREFIXES = 2000;
     private static final int REPORTED_PREFIXES = 12;
-    /// Changes are counted for folders this far below the watched prefix.
+    /// The depth, below the watched prefix, of the folders by which changes are counted.
     private static final int PREFIX_DEPTH = 3;
 
     private final KV kv;
@@ -42,17 +42,17 @@ public final class ChangeFeed {
     private final Map<Key, Long> counts = new HashMap<>();
     private long total;
 
-    /// What happened to a key.
+    /// The type of a change.
     public enum Type {
         CREATE,
         UPDATE,
         DELETE
     }
 
-    /// One event.
+    /// A watch event.
     ///
-    /// @param number its position in the stream, from 1
-    /// @param preview the kind or the start of the value; null for a secret
+    /// @param number its position in the stream, starting at 1
+    /// @param preview the Kubernetes kind or the start of the value; null for a secret
     public record Change(
             long number,
             Type type,

@@ -36,14 +36,14 @@ public final class ClusterMonitor {
         LEARNER
     }
 
-    /// What a reachable member reports.
+    /// The status of a reachable member.
     ///
-    /// @param lag the entries that the most advanced member has committed and this one has not applied
-    /// @param quota 0 if unknown
+    /// @param lag the highest commit index of any member minus this member's applied index
+    /// @param quota the backend quota in bytes; 0 if unknown
     public record Status(
             String version, long revision, long raftTerm, long lag, long dbSize, long dbSizeInUse, long quota) {}
 
-    /// A member, with either its status or the reason why there is none.
+    /// A member, with either its status or the failure of the status request.
     public record Member(
             String id,
             String name,
@@ -55,9 +55,9 @@ public final class ClusterMonitor {
     /// An active alarm.
     public record Alarm(String member, Maintenance.AlarmKind kind) {}
 
-    /// One member's values at one time, with durations in seconds.
+    /// One member's metrics at one time, with durations in seconds.
     ///
-    /// @param roundTrip of the console's own status request
+    /// @param roundTrip the duration of the console's own status request
     public record Reading(
             @Nullable Double requests,
             @Nullable Double latency,

@@ -8,7 +8,7 @@ import dev.cetera.client.RefusedException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A request that failed, with the reason by which the page chooses what to show.
+/// The failure of a console request. The page uses its reason to choose what to display.
 public final class ConsoleException extends RuntimeException {
     static final String LOGIN_ADVICE = "restart ceteractl console with --user NAME";
 
@@ -16,7 +16,7 @@ public final class ConsoleException extends RuntimeException {
 
     private final Reason reason;
 
-    /// Why a request failed.
+    /// The category of a failure, with its HTTP status.
     public enum Reason {
         BAD_REQUEST(400),
         BAD_TOKEN(401),
@@ -44,7 +44,7 @@ public final class ConsoleException extends RuntimeException {
         }
     }
 
-    /// The failure as the page receives it.
+    /// A failure as sent to the page.
     public record Problem(Reason reason, String message) {}
 
     public ConsoleException(Reason reason, String message) {

@@ -31,7 +31,8 @@ public final class KeyChanges {
         this.leases = leases;
     }
 
-    /// Replaces the value of `modRevision` and keeps the key's lease, or creates the key if `modRevision` is 0.
+    /// Replaces the value if the key is still at `modRevision`, and keeps its lease. Creates the key if
+    /// `modRevision` is 0.
     public Applied put(Key key, Value value, long modRevision) {
         return put(key, value, modRevision, keepingLease(modRevision));
     }
@@ -83,7 +84,7 @@ public final class KeyChanges {
         return put(key, earlier.value(), modRevision);
     }
 
-    /// Deletes a key that was last changed at `modRevision`.
+    /// Deletes a key if it is still at `modRevision`.
     public Applied delete(Key key, long modRevision) {
         return commit(Compare.modRevision(key).equalTo(modRevision), Op.delete(key));
     }

@@ -11,11 +11,11 @@ import java.util.SequencedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Lists the keys and folders directly below a prefix, one page at a time. It skips the contents of folders and reads
-/// no values; only the member's count of a folder grows with the store. Thread-safe.
+/// Lists the keys and folders directly under a prefix, one page at a time. It skips the contents of folders and reads
+/// no values, so only the member's cost of counting a folder grows with the store. Thread-safe.
 public final class KeyTree {
     private static final int PAGE_ENTRIES = 200;
-    /// After this time a page is returned as it is.
+    /// The time limit for a page, after which a partial page is returned.
     private static final Duration PAGE_TIME = Duration.ofMillis(500);
 
     private final KV kv;
@@ -45,7 +45,7 @@ public final class KeyTree {
         this.scope = scope;
     }
 
-    /// Lists the entries from `from` on, as of `revision`, or as of now if that is 0.
+    /// Lists the entries starting at `from`, as of `revision` (0 for the current revision).
     public Page list(Key prefix, Key from, long revision) {
         long deadline = System.nanoTime() + PAGE_TIME.toNanos();
         var cursor = new RangeCursor(kv, scope, prefix, from);
@@ -69,7 +69,7 @@ public final class KeyTree {
                 long keys = count(last.getKey(), at).keys();
                 children.put(last.getKey(), keys);
                 cursor.skip(last.getKey());
-                // After a large folder, the next entry is probably another one, and its first key is enough.
+                // A large folder is probably followed by another one, for which only the first key is needed.
                 limit = keys >= PAGE_ENTRIES ? 1 : PAGE_ENTRIES;
             } else if (last != null) {
                 limit = PAGE_ENTRIES;
@@ -79,7 +79,7 @@ public final class KeyTree {
         return new Page(entries, cursor.isDone() ? null : ByteText.of(cursor.position()));
     }
 
-    /// Counts the keys of a prefix as of `revision`, or as of now if that is 0.
+    /// Counts the keys with a prefix as of `revision` (0 for the current revision).
     public Count count(Key prefix, long revision) {
         long keys = 0;
         long at = revision;

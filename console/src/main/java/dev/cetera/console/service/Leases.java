@@ -21,15 +21,15 @@ public final class Leases {
 
     private final Lease leases;
 
-    /// A lease, with its first keys.
+    /// A lease and its first keys.
     ///
-    /// @param id in hexadecimal
-    /// @param keyCount null if the user may not read the keys
+    /// @param id the lease ID in hexadecimal
+    /// @param keyCount the number of attached keys; null if the user may not read them
     /// @param digest identifies the set of all attached keys
     public record Entry(
             String id, long ttl, long grantedTtl, @Nullable Integer keyCount, List<String> keys, String digest) {}
 
-    /// The leases from `offset` on, in the order of their IDs.
+    /// A page of leases that starts at `offset`, sorted by ID.
     public record Page(List<Entry> leases, long offset, int pageSize, int total) {}
 
     public Leases(Lease leases) {

@@ -17,10 +17,11 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the members of a cluster, and runs the maintenance calls that address one of them.
+/// Locates the members of a cluster, and runs the maintenance calls that target a single member.
 ///
-/// A member is reached through the user's endpoint that leads to it, because its advertised URL may not be reachable
-/// from here. The page names members only by ID, so it cannot direct a connection elsewhere. Thread-safe.
+/// A member is called through a configured endpoint where possible, because its advertised URL may be unreachable from
+/// this host. The page identifies members only by ID, so it cannot make the console connect to an arbitrary address.
+/// Thread-safe.
 public final class Members {
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration DEFRAGMENT_TIMEOUT = Duration.ofMinutes(10);
@@ -40,7 +41,7 @@ public final class Members {
 
     /// Creates the service.
     ///
-    /// @param timeout how long a member may take to report its status
+    /// @param timeout the deadline of a member's status request
     public Members(Client client, Duration timeout) {
         this.client = client;
         this.timeout = timeout;
@@ -71,7 +72,7 @@ public final class Members {
                 .toList();
     }
 
-    /// Members often advertise the same URL, such as localhost.
+    /// Fails a probe that reached a different member. Members often advertise the same URL, such as localhost.
     private static Probe verified(Cluster.Member member, Probe probe) {
         return probe.status() == null || probe.status().status().header().memberId() == member.id()
                 ? probe

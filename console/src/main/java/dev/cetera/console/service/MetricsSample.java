@@ -20,7 +20,8 @@ final class MetricsSample {
     private double leaderChanges;
     private long quota;
 
-    /// What a member did between two samples. A quantile is null if nothing was observed.
+    /// A member's request rate and latency quantiles between two samples. A quantile is null if there were no
+    /// observations.
     record Rates(
             @Nullable Double requestsPerSecond,
             @Nullable Double latencySeconds,
@@ -63,13 +64,13 @@ final class MetricsSample {
         return leaderChanges;
     }
 
-    /// etcd exports request durations only with `--metrics=extensive`.
+    /// Returns whether the member exports request durations, which etcd does only with `--metrics=extensive`.
     boolean hasLatency() {
         return !latency.isEmpty();
     }
 
     Rates since(@Nullable MetricsSample earlier) {
-        // Counters start again when a member restarts.
+        // Counters reset when a member restarts.
         if (earlier == null || requests < earlier.requests || millis <= earlier.millis) {
             return new Rates(null, null, null);
         }

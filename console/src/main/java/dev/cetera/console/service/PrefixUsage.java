@@ -12,7 +12,7 @@ import java.util.List;
 /// thread.
 public final class PrefixUsage {
     private static final int MAX_DEPTH = 6;
-    /// A prefix is kept if it holds at least one in this many keys or bytes.
+    /// A prefix is kept if it holds at least `1 / SHARE` of all keys or bytes.
     private static final int SHARE = 400;
 
     private final Key prefix;
@@ -20,7 +20,7 @@ public final class PrefixUsage {
     private long keys;
     private long bytes;
 
-    /// The keys of a prefix, and the bytes of these keys and their values.
+    /// The number of keys with a prefix, and the total size of these keys and their values.
     public record Node(String prefix, long keys, long bytes, List<Node> children) {}
 
     PrefixUsage(Key prefix) {
@@ -47,7 +47,7 @@ public final class PrefixUsage {
         prune(this, true);
     }
 
-    /// Later keys can only belong to the last child of an `open` node.
+    /// Prunes this subtree. If the node is `open`, its last child can still receive keys and is kept.
     private void prune(PrefixUsage root, boolean open) {
         var growing = open && !children.isEmpty() ? children.getLast().prefix : Key.EMPTY;
         children.removeIf(child ->

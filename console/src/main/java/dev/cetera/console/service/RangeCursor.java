@@ -39,12 +39,12 @@ final class RangeCursor {
         return done;
     }
 
-    /// Returns the least key that has not been read or skipped.
+    /// Returns the smallest key that has not been read or skipped.
     Key position() {
         return position;
     }
 
-    /// Reads the next batch, which may be empty before the end.
+    /// Reads the next batch, which may be empty even if more keys follow.
     GetResponse next(GetOption option) {
         var window = head(position, depth);
         var range = scope.clip(KeyRange.between(position, window.prefixEnd())).getFirst();

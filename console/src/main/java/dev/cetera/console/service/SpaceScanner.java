@@ -9,11 +9,11 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// Reads all keys and values of a prefix to find out where the space goes.
+/// Reads all keys and values of a prefix to compute the space used by each folder.
 ///
-/// Only one [PacedScan] runs at a time. It reads current values, so a compaction cannot end it. Thread-safe.
+/// Only one [PacedScan] runs at a time. It reads current values, so a compaction cannot make it fail. Thread-safe.
 public final class SpaceScanner {
-    /// An abandoned scan needs a moment to notice that its page is gone.
+    /// How long a scan waits for the previous one, which detects a closed page only at its next progress report.
     private static final Duration QUEUE_TIME = Duration.ofSeconds(10);
 
     private final KV kv;

@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a key's value, its history and the differences between its revisions. No result contains anything of a secret
-/// unless the request asks to reveal it. Thread-safe.
+/// Reads a key's value, its history and the differences between its revisions. Results contain no part of a secret's
+/// value unless the request reveals it. Thread-safe.
 public final class Values {
     private static final int PREVIEW_CHARS = 64 << 10;
     private static final int MAX_CHARS = 8 << 20;
@@ -38,7 +38,7 @@ public final class Values {
 
     /// A key's metadata.
     ///
-    /// @param lease in hexadecimal; null for none
+    /// @param lease the lease ID in hexadecimal; null for none
     public record Metadata(
             long createRevision,
             long modRevision,
@@ -81,7 +81,7 @@ public final class Values {
     /// @param readableAt a revision at which this version can be read, even if `revision` is compacted
     public record Version(long revision, long version, long readableAt) {}
 
-    /// Why a page of history ends.
+    /// The reason that a page of history ends.
     public enum HistoryEnd {
         CREATED,
         COMPACTED,
@@ -95,12 +95,12 @@ public final class Values {
         this.kv = kv;
     }
 
-    /// Returns whether Kubernetes would store a secret at `key`. Its root prefix is configurable, so any matches.
+    /// Returns whether Kubernetes would store a secret at `key`. Any root prefix matches, because it is configurable.
     static boolean isSecret(Key key) {
         return ("/" + key.string()).contains("/secrets/");
     }
 
-    /// Reads a key as of `revision`, or as of now if that is 0.
+    /// Reads a key as of `revision` (0 for the current revision).
     ///
     /// @param whole whether to render more than the start of a long value
     public Detail detail(Key key, long revision, @Nullable Format format, boolean whole, Secrets secrets) {
@@ -141,7 +141,7 @@ public final class Values {
                 kv.get(KeyRange.of(key), GetOption.DEFAULTS.withKeysOnly()).first()));
     }
 
-    /// Lists the versions up to `revision`, or up to now if that is 0, back to the key's creation.
+    /// Lists a page of versions, from `revision` (0 for the current revision) back toward the key's creation.
     public History history(Key key, long revision) {
         var versions = new ArrayList<Version>();
         long at = revision;

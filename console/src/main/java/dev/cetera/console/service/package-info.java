@@ -1,4 +1,4 @@
-/// The console's reads and changes of a cluster. Their results are records, which are sent to the page as JSON.
+/// The console's read and write operations on a cluster. Their results are records, which are sent to the page as JSON.
 @NullMarked
 package dev.cetera.console.service;
 

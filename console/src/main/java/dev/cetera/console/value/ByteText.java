@@ -27,12 +27,12 @@ public final class ByteText {
         return escape(value, false);
     }
 
-    /// Returns whether [#ofValue] has nothing to escape, so that the value survives a text editor.
+    /// Returns whether [#ofValue] has nothing to escape, so that a text field preserves the value.
     public static boolean isPlain(byte[] value) {
         return ofValue(value).getBytes(UTF_8).length == value.length;
     }
 
-    /// The inverse of [#of]. A backslash that starts no escape stands for itself.
+    /// Parses a key, as the inverse of [#of]. A backslash that does not start an escape is taken literally.
     public static Key parseKey(String text) {
         var in = text.getBytes(UTF_8);
         var out = new ByteArrayOutputStream();
@@ -101,7 +101,7 @@ public final class ByteText {
         }
     }
 
-    /// Includes the characters that reverse the direction of the text after them.
+    /// Returns whether a code point is a control, format or separator character. This includes bidirectional overrides.
     private static boolean isInvisible(int c) {
         int type = Character.getType(c);
         return type == Character.CONTROL
@@ -110,7 +110,7 @@ public final class ByteText {
                 || type == Character.PARAGRAPH_SEPARATOR;
     }
 
-    /// Line feed, tab, and the joiners that emoji and several scripts need.
+    /// Returns whether a code point is a line feed, a tab, or one of the joiners that emoji and several scripts need.
     private static boolean isPartOfProse(int c) {
         return c == '\n' || c == '\t' || c == 0x200c || c == 0x200d;
     }

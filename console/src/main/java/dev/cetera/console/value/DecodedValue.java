@@ -26,7 +26,7 @@ public final class DecodedValue {
         HEX
     }
 
-    /// A value's text, and whether its end was cut off.
+    /// A value's text, and whether it was truncated.
     public record Rendering(Format format, String text, boolean truncated) {}
 
     /// Decodes `bytes`, which the caller must not change afterwards.
@@ -56,7 +56,7 @@ public final class DecodedValue {
         return element != null && element.isJsonPrimitive();
     }
 
-    /// Returns the formats that suit the value, the best one first.
+    /// Returns the formats that apply to the value, with the preferred one first.
     public List<Format> formats() {
         var formats = new ArrayList<Format>();
         if (tree != null) {
@@ -68,7 +68,7 @@ public final class DecodedValue {
         return formats;
     }
 
-    /// Renders the value in the `wanted` format if that suits it, or else in the best one.
+    /// Renders the value in the `wanted` format if that applies, or else in the preferred one.
     public Rendering render(@Nullable Format wanted, int maxChars) {
         var formats = formats();
         var format = wanted != null && formats.contains(wanted) ? wanted : formats.getFirst();
@@ -88,7 +88,7 @@ public final class DecodedValue {
         return new Rendering(format, text.substring(0, end), true);
     }
 
-    /// Omits the field ownership of a Kubernetes object, as kubectl does, because it is often longer than the rest.
+    /// Prints YAML. Like kubectl, it omits a Kubernetes object's `managedFields`, which are often longer than the rest.
     private String yaml(JsonElement whole, int maxChars) {
         if (kind() == null
                 || !(whole.deepCopy() instanceof JsonObject object)

@@ -88,7 +88,7 @@ final class KubernetesProtobuf {
         }
     }
 
-    /// Kubernetes also writes the fields that have no value.
+    /// Returns whether a field has its unset value. Kubernetes serializes such fields too.
     private static boolean isUnset(JsonElement value, Shape shape) {
         if (!(value instanceof JsonPrimitive primitive)) {
             return value.isJsonNull();
@@ -153,7 +153,8 @@ final class KubernetesProtobuf {
         return object;
     }
 
-    /// A message whose first field has the number 1 starts with a line feed; a string rarely does.
+    /// Decodes a field of unknown type as text or as a message. A message whose first field has the number 1 starts
+    /// with a line feed; a string rarely does.
     private static JsonElement guess(ByteString bytes, int depth) {
         if (depth >= MAX_DEPTH
                 || bytes.isEmpty()

@@ -9,13 +9,13 @@ import java.util.List;
 ///
 /// @param truncated whether the texts differ in more lines than are compared
 public record LineDiff(List<Line> lines, boolean truncated) {
-    /// The comparison takes quadratic time in the worst case.
+    /// The maximum number of lines to compare. The algorithm takes quadratic time in the worst case.
     private static final int MAX_LINES = 3000;
 
     private static final int MAX_LINE_CHARS = 2000;
     private static final int CONTEXT = 3;
 
-    /// What a line of the result stands for.
+    /// The type of a diff line.
     public enum Change {
         SAME,
         REMOVED,
