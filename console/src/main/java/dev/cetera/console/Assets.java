@@ -31,15 +31,15 @@ final class Assets {
     record Asset(String contentType, byte[] content) {}
 
     static @Nullable Asset find(String path) throws IOException {
-        var found = PATH.matcher(path.equals("/") ? "/index.html" : path);
-        if (!found.matches()) {
+        var matcher = PATH.matcher(path.equals("/") ? "/index.html" : path);
+        if (!matcher.matches()) {
             return null;
         }
-        var directory = found.group(1) == null ? "web" : webJar(found.group(1));
-        try (var in = Assets.class.getResourceAsStream(directory + found.group(2))) {
+        var directory = matcher.group(1) == null ? "web" : webJar(matcher.group(1));
+        try (var in = Assets.class.getResourceAsStream(directory + matcher.group(2))) {
             return in == null
                     ? null
-                    : new Asset(Objects.requireNonNull(CONTENT_TYPES.get(found.group(3))), in.readAllBytes());
+                    : new Asset(Objects.requireNonNull(CONTENT_TYPES.get(matcher.group(3))), in.readAllBytes());
         }
     }
 

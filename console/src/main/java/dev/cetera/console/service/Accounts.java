@@ -73,13 +73,13 @@ public final class Accounts {
 
     private User user(String name) {
         return new User(
-                visible(name),
-                auth.user(name).roles().stream().map(Accounts::visible).toList());
+                escape(name),
+                auth.user(name).roles().stream().map(Accounts::escape).toList());
     }
 
     private Role role(String name) {
         return new Role(
-                visible(name),
+                escape(name),
                 auth.role(name).permissions().stream().map(Accounts::grant).toList());
     }
 
@@ -98,7 +98,7 @@ public final class Accounts {
         return keys.end().equals(keys.key().prefixEnd()) ? Scope.PREFIX : Scope.RANGE;
     }
 
-    private static String visible(String name) {
+    private static String escape(String name) {
         return ByteText.ofValue(name.getBytes(UTF_8));
     }
 }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 public final class Cached<T> {
     private final Duration lifetime;
     private final Supplier<T> source;
-    private @Nullable Supplier<T> outcome;
-    private long expiry;
+    private @Nullable Supplier<T> cached;
+    private long expiresAtNanos;
 
     public Cached(Duration lifetime, Supplier<T> source) {
         this.lifetime = lifetime;
@@ -19,22 +19,22 @@ public final class Cached<T> {
 
     /// Returns the cached result, or calls the source if it has expired.
     public synchronized T get() {
-        if (outcome == null || System.nanoTime() - expiry > 0) {
+        if (cached == null || System.nanoTime() - expiresAtNanos > 0) {
             try {
                 var result = source.get();
-                outcome = () -> result;
+                cached = () -> result;
             } catch (RuntimeException e) {
-                outcome = () -> {
+                cached = () -> {
                     throw e;
                 };
             }
-            expiry = System.nanoTime() + lifetime.toNanos();
+            expiresAtNanos = System.nanoTime() + lifetime.toNanos();
         }
-        return outcome.get();
+        return cached.get();
     }
 
     /// Discards the cached result.
     public synchronized void invalidate() {
-        outcome = null;
+        cached = null;
     }
 }

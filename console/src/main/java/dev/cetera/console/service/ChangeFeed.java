@@ -102,8 +102,8 @@ public final class ChangeFeed {
 
     private void collect(WatchIterator events, Duration duration) {
         long deadline = System.nanoTime() + duration.toNanos();
-        for (long left = duration.toNanos(); left > 0; left = deadline - System.nanoTime()) {
-            events.poll(Duration.ofNanos(left)).ifPresent(batch -> add(batch.events()));
+        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
+            events.poll(Duration.ofNanos(remaining)).ifPresent(batch -> add(batch.events()));
         }
     }
 

@@ -153,7 +153,7 @@ public final class ClusterMonitor {
         var member = located.member();
         var role = member.role() == Cluster.Role.LEARNER
                 ? Role.LEARNER
-                : Members.leads(located) ? Role.LEADER : Role.FOLLOWER;
+                : Members.isLeader(located) ? Role.LEADER : Role.FOLLOWER;
         var probe = located.probe();
         var status = probe.status() == null ? null : status(probe.status(), committed, sample);
         return new Member(id(located), member.name(), probe.endpoint(), role, status, probe.problem());

@@ -55,7 +55,7 @@ public final class ConsoleException extends RuntimeException {
     /// Classifies any failure of a request.
     public static Problem problem(Throwable failure) {
         return switch (failure) {
-            case ConsoleException own -> new Problem(own.reason, String.valueOf(own.getMessage()));
+            case ConsoleException console -> new Problem(console.reason, String.valueOf(console.getMessage()));
             case EtcdException etcd -> new Problem(reason(etcd), message(etcd));
             default -> new Problem(Reason.INTERNAL, failure.toString());
         };
@@ -69,7 +69,7 @@ public final class ConsoleException extends RuntimeException {
     }
 
     static Reason reason(EtcdException failure) {
-        var refused = failure instanceof RefusedException known ? known : null;
+        var refused = failure instanceof RefusedException refusal ? refusal : null;
         if (isAny(refused, Refusal.COMPACTED)) {
             return Reason.COMPACTED;
         }

@@ -38,9 +38,9 @@ public final class Leases {
 
     /// Lists a page of the leases whose hexadecimal ID starts with `idPrefix`.
     public Page list(String idPrefix, long offset) {
-        var wanted = idPrefix.replaceFirst("^0+", "");
-        var ids = candidates(wanted).stream()
-                .filter(id -> Long.toHexString(id).startsWith(wanted))
+        var normalizedPrefix = idPrefix.replaceFirst("^0+", "");
+        var ids = candidates(normalizedPrefix).stream()
+                .filter(id -> Long.toHexString(id).startsWith(normalizedPrefix))
                 .sorted()
                 .toList();
         var entries = ids.stream()

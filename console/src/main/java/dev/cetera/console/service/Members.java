@@ -62,8 +62,8 @@ public final class Members {
         var located = new ArrayList<CompletableFuture<Located>>();
         for (var member : members) {
             var url = member.clientUrls().isEmpty() ? "" : member.clientUrls().getFirst();
-            var known = byId.getOrDefault(member.id(), byEndpoint.get(url));
-            var probe = known == null ? probe(url) : CompletableFuture.completedFuture(known);
+            var existing = byId.getOrDefault(member.id(), byEndpoint.get(url));
+            var probe = existing == null ? probe(url) : CompletableFuture.completedFuture(existing);
             located.add(probe.thenApply(result -> new Located(member, verified(member, result))));
         }
         return located.stream()
@@ -108,7 +108,7 @@ public final class Members {
         return ConsoleException.problem(failure instanceof CompletionException && cause != null ? cause : failure);
     }
 
-    static boolean leads(Located located) {
+    static boolean isLeader(Located located) {
         var status = located.probe().status();
         return status != null && status.status().leader() == located.member().id();
     }
@@ -117,7 +117,7 @@ public final class Members {
     public void moveLeader(long memberId) {
         var _ = client.maintenance()
                 .within(CHANGE_TIMEOUT)
-                .moveLeader(endpoint(Members::leads, "the leader"), memberId);
+                .moveLeader(endpoint(Members::isLeader, "the leader"), memberId);
     }
 
     /// Defragments a member's backend.
@@ -134,9 +134,9 @@ public final class Members {
         var _ = client.maintenance().within(CHANGE_TIMEOUT).disarm(new Maintenance.Alarm(memberId, kind));
     }
 
-    private String endpoint(Predicate<Located> wanted, String description) {
+    private String endpoint(Predicate<Located> filter, String description) {
         return locate().stream()
-                .filter(each -> each.probe().status() != null && wanted.test(each))
+                .filter(each -> each.probe().status() != null && filter.test(each))
                 .map(each -> each.probe().endpoint())
                 .findFirst()
                 .orElseThrow(() -> new ConsoleException(Reason.UNAVAILABLE, "cannot reach " + description));

@@ -12,8 +12,8 @@ import java.util.List;
 /// thread.
 public final class PrefixUsage {
     private static final int MAX_DEPTH = 6;
-    /// A prefix is kept if it holds at least `1 / SHARE` of all keys or bytes.
-    private static final int SHARE = 400;
+    /// A prefix is kept if it holds at least `1 / MIN_SHARE_DIVISOR` of all keys or bytes.
+    private static final int MIN_SHARE_DIVISOR = 400;
 
     private final Key prefix;
     private final List<PrefixUsage> children = new ArrayList<>();
@@ -50,8 +50,9 @@ public final class PrefixUsage {
     /// Prunes this subtree. If the node is `open`, its last child can still receive keys and is kept.
     private void prune(PrefixUsage root, boolean open) {
         var growing = open && !children.isEmpty() ? children.getLast().prefix : Key.EMPTY;
-        children.removeIf(child ->
-                !child.prefix.equals(growing) && child.keys * SHARE < root.keys && child.bytes * SHARE < root.bytes);
+        children.removeIf(child -> !child.prefix.equals(growing)
+                && child.keys * MIN_SHARE_DIVISOR < root.keys
+                && child.bytes * MIN_SHARE_DIVISOR < root.bytes);
         children.forEach(child -> child.prune(root, child.prefix.equals(growing)));
     }
 

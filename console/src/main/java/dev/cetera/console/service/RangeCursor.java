@@ -20,7 +20,7 @@ final class RangeCursor {
     private final Key prefix;
     private Key position;
     private int depth;
-    private int widening = 1;
+    private int depthStep = 1;
     private boolean done;
 
     /// Starts at `from`, or at the start of the prefix if that is later.
@@ -52,15 +52,15 @@ final class RangeCursor {
         if (response.more()) {
             var last = response.kvs().getLast().key();
             seek(last.next());
-            widening = 1;
+            depthStep = 1;
             if (response.count() > WIDE_RANGE_KEYS) {
                 int shared = Arrays.mismatch(response.kvs().getFirst().key().bytes(), last.bytes());
                 depth = Math.min(last.length(), Math.max(depth + 1, shared - 1));
             }
         } else {
             skipPast(range);
-            widening = response.kvs().isEmpty() ? Math.min(2 * widening, 1 << 20) : 1;
-            depth = Math.max(prefix.length(), Math.min(depth, position.length()) - widening);
+            depthStep = response.kvs().isEmpty() ? Math.min(2 * depthStep, 1 << 20) : 1;
+            depth = Math.max(prefix.length(), Math.min(depth, position.length()) - depthStep);
         }
         return response;
     }

@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
 /// Only one [PacedScan] runs at a time. It reads current values, so a compaction cannot make it fail. Thread-safe.
 public final class SpaceScanner {
     /// How long a scan waits for the previous one, which detects a closed page only at its next progress report.
-    private static final Duration QUEUE_TIME = Duration.ofSeconds(10);
+    private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(10);
 
     private final KV kv;
-    private final Semaphore running = new Semaphore(1, true);
+    private final Semaphore permit = new Semaphore(1, true);
 
     /// The result so far.
     ///
@@ -30,13 +30,13 @@ public final class SpaceScanner {
 
     /// Sends [Progress] until the scan is done or the sink fails.
     public void scan(KeyScope scope, Key prefix, Sink sink) throws IOException, InterruptedException {
-        if (!running.tryAcquire(QUEUE_TIME.toMillis(), TimeUnit.MILLISECONDS)) {
+        if (!permit.tryAcquire(QUEUE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
             throw new ConsoleException(Reason.BUSY, "another page is scanning the store");
         }
         try {
             scanExclusively(scope, prefix, sink);
         } finally {
-            running.release();
+            permit.release();
         }
     }
 

@@ -94,7 +94,7 @@ public final class ByteText {
     private static void append(StringBuilder out, int c, boolean key) {
         if (key && c == '\\') {
             out.append("\\\\");
-        } else if (isInvisible(c) && (key || !isPartOfProse(c))) {
+        } else if (isInvisible(c) && (key || !isAllowedInValue(c))) {
             out.append(ESCAPES.formatHex(Character.toString(c).getBytes(UTF_8)));
         } else {
             out.appendCodePoint(c);
@@ -111,7 +111,7 @@ public final class ByteText {
     }
 
     /// Returns whether a code point is a line feed, a tab, or one of the joiners that emoji and several scripts need.
-    private static boolean isPartOfProse(int c) {
+    private static boolean isAllowedInValue(int c) {
         return c == '\n' || c == '\t' || c == 0x200c || c == 0x200d;
     }
 }

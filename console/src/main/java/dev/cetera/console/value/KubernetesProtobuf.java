@@ -125,7 +125,7 @@ final class KubernetesProtobuf {
     private static JsonElement value(String type, ByteString bytes, int depth) throws InvalidProtocolBufferException {
         return switch (type) {
             case "string" -> text(bytes);
-            case UNKNOWN -> guess(bytes, depth);
+            case UNKNOWN -> decodeUnknown(bytes, depth);
             case "Quantity" -> text(bytes(UnknownFieldSet.parseFrom(bytes), 1));
             case "Time" -> {
                 var time = UnknownFieldSet.parseFrom(bytes);
@@ -155,7 +155,7 @@ final class KubernetesProtobuf {
 
     /// Decodes a field of unknown type as text or as a message. A message whose first field has the number 1 starts
     /// with a line feed; a string rarely does.
-    private static JsonElement guess(ByteString bytes, int depth) {
+    private static JsonElement decodeUnknown(ByteString bytes, int depth) {
         if (depth >= MAX_DEPTH
                 || bytes.isEmpty()
                 || (bytes.byteAt(0) >= ' ' && ByteText.isPlain(bytes.toByteArray()))) {

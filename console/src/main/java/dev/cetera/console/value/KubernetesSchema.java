@@ -44,9 +44,11 @@ final class KubernetesSchema {
             var text = new String(in.readAllBytes(), UTF_8).replaceAll("(?m)^#.*\n", "");
             text.replace("\n ", " ").lines().filter(line -> !line.isBlank()).forEach(line -> {
                 var fields = new HashMap<Integer, Field>();
-                for (var found = FIELD.matcher(line); found.find(); ) {
-                    var type = Objects.requireNonNullElse(found.group(4), "string");
-                    fields.put(Integer.valueOf(found.group(1)), new Field(found.group(2), shape(found.group(3)), type));
+                for (var matcher = FIELD.matcher(line); matcher.find(); ) {
+                    var type = Objects.requireNonNullElse(matcher.group(4), "string");
+                    fields.put(
+                            Integer.valueOf(matcher.group(1)),
+                            new Field(matcher.group(2), shape(matcher.group(3)), type));
                 }
                 messages.put(line.substring(0, line.indexOf(' ')), Map.copyOf(fields));
             });
