@@ -34,7 +34,7 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return List.copyOf(all);
     }
 
-    /// Understands `host`, `host:port`, `http://`, `https://`, `unix://` and `unixs://`.
+    /// Understands `host`, `host:port`, `http://`, `https://`, `unix://`, `unixs://` and gRPC's `dns:///host:port`.
     public static EndpointAddress parse(String text) {
         var rest = text.strip();
         var scheme = "";
@@ -53,9 +53,16 @@ public record EndpointAddress(String text, boolean secure, String host, int port
             case "", "http", "https" -> {
                 return hostAndPort(text, scheme.equals("https"), rest);
             }
+            case "dns" -> {
+                if (!rest.startsWith("/")) {
+                    throw new IllegalArgumentException("endpoint \"" + text
+                            + "\" names a DNS server, which is not supported; write dns:///host:port");
+                }
+                return hostAndPort(text, false, rest.substring(1));
+            }
             default ->
                 throw new IllegalArgumentException(
-                        "endpoint \"" + text + "\" has a scheme other than http," + " https, unix and unixs");
+                        "endpoint \"" + text + "\" has a scheme other than http, https, unix, unixs and dns");
         }
     }
 
@@ -88,9 +95,9 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return new EndpointAddress(text, secure, host, port);
     }
 
-    /// Whether its scheme asks for cleartext, which only `http` does: no scheme, or `unix`, leaves it open.
+    /// Whether its scheme asks for cleartext, which only `http` does: no scheme, `unix` or `dns` leaves it open.
     public boolean cleartext() {
-        return !secure && !isSocketFile() && text.contains("://");
+        return text.strip().toLowerCase(Locale.ROOT).startsWith("http://");
     }
 
     public boolean isSocketFile() {

@@ -11,6 +11,7 @@ class EndpointAddressTest {
     @Test
     void everySchemeIsUnderstood() {
         assertThat(EndpointAddress.parse("a:1")).isEqualTo(new EndpointAddress("a:1", false, "a", 1));
+        assertThat(EndpointAddress.parse("dns:///a:1")).isEqualTo(new EndpointAddress("dns:///a:1", false, "a", 1));
         assertThat(EndpointAddress.parse("a").port()).isEqualTo(2379);
         assertThat(EndpointAddress.parse("http://a:1/").host()).isEqualTo("a");
         assertThat(EndpointAddress.parse("HTTPS://a:1").secure()).isTrue();
@@ -24,14 +25,16 @@ class EndpointAddressTest {
     void onlyHttpAsksForCleartext() {
         assertThat(EndpointAddress.parse("http://a:1").cleartext()).isTrue();
         assertThat(EndpointAddress.parse(" HTTP://a").cleartext()).isTrue();
-        for (var text : new String[] {"a:1", "https://a:1", "unix:///tmp/x", "unixs:///tmp/x"}) {
+        for (var text : new String[] {"a:1", "dns:///a:1", "https://a:1", "unix:///tmp/x", "unixs:///tmp/x"}) {
             assertThat(EndpointAddress.parse(text).cleartext()).as(text).isFalse();
         }
     }
 
     @Test
     void nonsenseIsNamed() {
-        for (var text : new String[] {"ftp://a:1", "http://:1", "a:x", "a:0", "a:70000", "unix://", ""}) {
+        for (var text :
+                new String[] {"ftp://a:1", "http://:1", "a:x", "a:0", "a:70000", "unix://", "dns:///", "dns://b/a:1", ""
+                }) {
             assertThatThrownBy(() -> EndpointAddress.parse(text)).hasMessageContaining("\"" + text + "\"");
         }
     }
