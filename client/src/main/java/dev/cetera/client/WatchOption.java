@@ -7,7 +7,7 @@ package dev.cetera.client;
 /// @param previous whether events include the previous key-value pair
 /// @param progress whether an idle watch receives periodic progress notifications, as batches without events
 /// @param fragments whether the member may split a large batch into fragments, which the client reassembles
-/// @param leader whether the watch fails over to another member when its member loses the leader
+/// @param leader whether the member that serves the watch must have a leader
 public record WatchOption(
         long startRevision, Events events, Previous previous, Progress progress, Fragments fragments, Leader leader) {
     /// All future events, without previous values or progress notifications. Fragments are allowed, and no leader is
@@ -65,7 +65,8 @@ public record WatchOption(
         return new WatchOption(startRevision, events, previous, progress, Fragments.FORBIDDEN, leader);
     }
 
-    /// Returns a copy that fails over to another member when its member loses the leader.
+    /// Returns a copy that only a member with a leader serves. Any watch leaves a member that is cut off from the
+    /// others; without this option, a watch can also read history while no member has a leader.
     public WatchOption requiringLeader() {
         return new WatchOption(startRevision, events, previous, progress, fragments, Leader.REQUIRED);
     }

@@ -104,6 +104,16 @@ final class FakeMember implements AutoCloseable {
     /// Answers to puts wait for it.
     final CountDownLatch mayAnswerPuts = new CountDownLatch(1);
     final AtomicBoolean slowPuts = new AtomicBoolean();
+    /// The methods of the requests that passed the checks for a leader, in order.
+    final List<String> admitted = new CopyOnWriteArrayList<>();
+
+    final AtomicInteger rejectedProbes = new AtomicInteger();
+    /// Whether requests that require a leader are rejected.
+    volatile boolean leaderless;
+    /// Whether requests other than health checks get no response, as at a follower of a failed leader.
+    volatile boolean quorumLost;
+    /// The error for every request, as at a learner.
+    volatile @Nullable Status rejectsAll;
     /// The only token that is good, if there is one.
     volatile @Nullable String goodToken;
 
@@ -221,6 +231,21 @@ final class FakeMember implements AutoCloseable {
             if (silent.get()) {
                 return new ServerCall.Listener<>() {};
             }
+            var rejection = leaderless && headers.containsKey(HAS_LEADER) ? Refusal.NO_LEADER.status() : rejectsAll;
+            if (rejection != null) {
+                if ("Check".equals(method)) {
+                    rejectedProbes.incrementAndGet();
+                }
+                call.close(rejection, new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
+            if ("Check".equals(method)) {
+                return next.startCall(call, headers);
+            }
+            if (quorumLost) {
+                return new ServerCall.Listener<>() {};
+            }
+            admitted.add(String.valueOf(method));
             var token = goodToken;
             if (token != null && !"Authenticate".equals(method) && !token.equals(headers.get(TOKEN))) {
                 call.close(Refusal.INVALID_TOKEN.status(), new Metadata());

@@ -77,22 +77,40 @@ final class Balancer {
         wake();
     }
 
-    /// The next that is connected, another than `avoided` if there is one; null if none is.
+    /// Returns the next connected endpoint, or null if there is none. It prefers a member that serves, then an
+    /// endpoint other than `avoided`, then a member that had a quorum after another was cut off, as it has newer
+    /// data and tokens.
     @Nullable
     Endpoint pick(@Nullable Endpoint avoided) {
         var all = endpoints;
         int first = turn.getAndIncrement() & Integer.MAX_VALUE;
-        @Nullable Endpoint last = null;
+        @Nullable Endpoint best = null;
+        int bestRank = -1;
         for (int i = 0; i < all.size(); i++) {
-            var candidate = all.get((first + i) % all.size());
+            var candidate = all.get((first % all.size() + i) % all.size());
             if (candidate.ready()) {
-                if (candidate != avoided) {
+                boolean serving = candidate.member().isServing();
+                if (serving && candidate != avoided) {
                     return candidate;
                 }
-                last = candidate;
+                int rank = serving ? 2 : candidate != avoided ? 1 : 0;
+                if (best == null || rank > bestRank || (rank == bestRank && isAheadOf(candidate, best))) {
+                    best = candidate;
+                    bestRank = rank;
+                }
             }
         }
-        return last;
+        return best;
+    }
+
+    private static boolean isAheadOf(Endpoint one, Endpoint other) {
+        return one.member().reachedQuorumSince(other.member().changedNanos());
+    }
+
+    /// Whether a connected member serves.
+    boolean anyServing() {
+        return endpoints.stream()
+                .anyMatch(endpoint -> endpoint.ready() && endpoint.member().isServing());
     }
 
     /// Uses this one endpoint for all.

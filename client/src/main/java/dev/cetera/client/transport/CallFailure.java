@@ -36,6 +36,10 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
     static final CallFailure CLOSED = new CallFailure(
             Status.CANCELLED.withDescription("grpc: the client connection is closing"), Origin.CLOSED, false);
 
+    /// The status of a call that the [LeaderMonitor] has ended. Unlike etcd's "no leader", it leaves the outcome open.
+    static final Status EVICTED =
+            Status.UNAVAILABLE.withDescription("call abandoned: the member is cut off from the cluster's leader");
+
     /// The same, when it was not the first attempt that was sent.
     CallFailure afterAnother() {
         return new CallFailure(status, origin, sent, true);

@@ -33,7 +33,7 @@ final class Endpoint {
     private static final long FIRST_RETRY_MILLIS = 100;
     private static final long LAST_RETRY_MILLIS = 3000;
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final MethodDescriptor<byte[], byte[]> HEALTH = MethodDescriptor.<byte[], byte[]>newBuilder()
+    static final MethodDescriptor<byte[], byte[]> HEALTH = MethodDescriptor.<byte[], byte[]>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
             .setFullMethodName("grpc.health.v1.Health/Check")
             .setRequestMarshaller(new OpaqueMarshaller())
@@ -53,6 +53,7 @@ final class Endpoint {
     private final Set<Runnable> overGiven = ConcurrentHashMap.newKeySet();
 
     private final CallOptions options;
+    private final MemberState member = new MemberState();
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
@@ -135,6 +136,10 @@ final class Endpoint {
 
     EndpointAddress address() {
         return endpointAddress;
+    }
+
+    MemberState member() {
+        return member;
     }
 
     boolean ready() {

@@ -1,17 +1,24 @@
 package dev.cetera.client.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.client.transport.MemberState.Availability;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// One stream, on whatever endpoint is connected when it opens. It is not opened again: that is for whoever
-/// knows what was lost with it. The listener is called by one thread at a time, in order; answers arrive only
-/// as far as [#request] allows.
+/// One stream on a connected endpoint. If its member rejects it or is cut off from the leader before the first
+/// response, it moves to another endpoint and replays its requests. After that it is never reopened, because only the
+/// caller knows how to resume: it fails as unavailable when its member is cut off, unless it is a finite transfer.
+///
+/// The listener is called by one thread at a time, in order. Responses arrive only as far as [#request] allows.
 public final class StreamCall<Q, A> {
     /// What becomes of a stream.
     public interface Listener<Q, A> {
@@ -23,6 +30,9 @@ public final class StreamCall<Q, A> {
         /// The last thing of a stream, also of one that never opened; `null` if the member ended it in peace.
         void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure);
     }
+
+    private static final int MAX_REPLAYED = 1024;
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     private final Transport transport;
     private final MethodDescriptor<Q, A> method;
@@ -40,6 +50,20 @@ public final class StreamCall<Q, A> {
     private volatile @Nullable Endpoint endpoint;
     private volatile @Nullable ScheduledFuture<?> deadline;
     private volatile @Nullable CallFailure ownEnd;
+
+    /// The requests so far; null once the stream can no longer move to another endpoint.
+    @GuardedBy("sending")
+    private @Nullable List<Q> replay = new ArrayList<>();
+
+    /// The number of responses requested while `replay` was kept.
+    @GuardedBy("sending")
+    private long demand;
+
+    @GuardedBy("sending")
+    private boolean halfClosed;
+
+    @GuardedBy("sending")
+    private int attempts;
 
     StreamCall(
             Transport transport,
@@ -67,6 +91,11 @@ public final class StreamCall<Q, A> {
         sending.lock();
         try {
             var running = call;
+            if (replay != null && running != null && replay.size() >= MAX_REPLAYED) {
+                replay = null;
+            } else if (replay != null && attempts > 0) {
+                replay.add(message);
+            }
             if (running != null && ownEnd == null && !finished.get()) {
                 running.sendMessage(message);
             }
@@ -79,6 +108,7 @@ public final class StreamCall<Q, A> {
     public void halfClose() {
         sending.lock();
         try {
+            halfClosed = attempts > 0;
             var running = call;
             if (running != null && ownEnd == null && !finished.get()) {
                 running.halfClose();
@@ -90,7 +120,16 @@ public final class StreamCall<Q, A> {
 
     /// Room for so many more answers.
     public void request(int count) {
-        var running = call;
+        @Nullable ClientCall<Q, A> running;
+        sending.lock();
+        try {
+            if (replay != null && attempts > 0) {
+                demand += count;
+            }
+            running = call;
+        } finally {
+            sending.unlock();
+        }
         if (running != null) {
             running.request(count);
         }
@@ -135,7 +174,7 @@ public final class StreamCall<Q, A> {
             finish(CallFailure.CLOSED);
             return;
         }
-        var chosen = transport.pick(settings.endpoint(), avoided);
+        var chosen = transport.pick(settings.endpoint(), endpoint == null ? avoided : endpoint);
         if (chosen == null) {
             transport.balancer().whenReady(next, () -> transport.pick(settings.endpoint(), null) != null);
             return;
@@ -173,22 +212,77 @@ public final class StreamCall<Q, A> {
                 .withExecutor(transport.executor())
                 .withMaxInboundMessageSize(transport.settings().maxReceiveBytes());
         chosen.callBegins(closing);
-        ClientCall<Q, A> started;
+        var responses = new ResponseListener(chosen, token);
+        int attempt;
         try {
-            started = chosen.newCall(method, options);
-            started.start(new ResponseListener(chosen, token), headers);
-        } catch (Throwable e) { // nobody else would tell the listener
+            attempt = startAttempt(chosen.newCall(method, options), responses, headers);
+        } catch (Throwable e) { // gRPC will not close the call, so the listener must be notified here
             chosen.callEnds(closing);
             finish(transport.closed() ? CallFailure.CLOSED : CallFailure.notHandedOver(e));
             return;
         }
-        call = started;
-        var ended = ownEnd;
-        if (ended != null) {
-            started.cancel(ended.text(), null);
-            return;
+        if (attempt == 1) {
+            listener.opened(this, chosen.address().text());
         }
-        listener.opened(this, chosen.address().text());
+        if (attempt > 0 && settings.endpoint() == null) {
+            responses.monitor();
+        }
+    }
+
+    /// Starts a call and replays what earlier attempts sent. Returns its number, or 0 if the stream has ended.
+    private int startAttempt(ClientCall<Q, A> started, ResponseListener responses, Metadata headers) {
+        sending.lock();
+        try {
+            started.start(responses, headers);
+            call = started;
+            var ended = ownEnd;
+            if (ended != null) {
+                started.cancel(ended.text(), null);
+                return 0;
+            }
+            if (replay != null) {
+                replay.forEach(started::sendMessage);
+            }
+            if (halfClosed) {
+                started.halfClose();
+            }
+            if (demand > 0) {
+                started.request((int) Math.min(demand, Integer.MAX_VALUE));
+            }
+            return ++attempts;
+        } finally {
+            sending.unlock();
+        }
+    }
+
+    /// Moves the stream to another endpoint if `target` rejected it and another may serve it. Returns whether it did.
+    private boolean redirect(Endpoint target, Status status) {
+        var availability = Availability.of(status);
+        if (availability == null || !transport.monitor().covers(settings)) {
+            return false;
+        }
+        transport.monitor().report(target, availability);
+        boolean connected = transport.balancer().anyServing();
+        // A learner may be the first endpoint to connect. A caller that requires a leader wants its error promptly.
+        boolean connecting = availability == Availability.REJECTING
+                && transport.balancer().endpoints().stream()
+                        .anyMatch(other -> other.member().availability() != Availability.REJECTING);
+        return (connected || connecting) && reopen(connected ? 0 : PAUSE_NANOS);
+    }
+
+    /// Schedules another attempt and returns true, unless the requests can no longer be replayed.
+    private boolean reopen(long pauseNanos) {
+        sending.lock();
+        try {
+            if (replay == null || ownEnd != null || attempts >= UnaryCall.MAX_ATTEMPTS) {
+                return false;
+            }
+            call = null;
+        } finally {
+            sending.unlock();
+        }
+        transport.afterPause(next, pauseNanos);
+        return true;
     }
 
     private void finish(@Nullable CallFailure failure) {
@@ -203,13 +297,62 @@ public final class StreamCall<Q, A> {
         listener.closed(this, failure);
     }
 
-    private final class ResponseListener extends ClientCall.Listener<A> {
+    private final class ResponseListener extends ClientCall.Listener<A> implements MemberState.Evictable {
         private final Endpoint asked;
         private final String token;
+        private volatile boolean responded;
+        private volatile boolean evicted;
+        private volatile boolean closed;
 
         ResponseListener(Endpoint asked, String token) {
             this.asked = asked;
             this.token = token;
+        }
+
+        /// Makes the stream evictable. Streams do not require a leader by default, so a probe checks for one.
+        void monitor() {
+            transport.monitor().register(asked, this);
+            if (closed || (responded && Requests.isTransfer(method))) {
+                asked.member().calls.remove(this);
+            } else if (transport.monitor().covers(settings)) {
+                transport.monitor().probeIfDue(asked);
+            }
+        }
+
+        @Override
+        public boolean isRepeatable() {
+            return true;
+        }
+
+        @Override
+        public void evict() {
+            sending.lock();
+            try {
+                var running = call;
+                if (running != null && !closed && !(responded && Requests.isTransfer(method))) {
+                    evicted = true;
+                    running.cancel(CallFailure.EVICTED.getDescription(), null);
+                }
+            } finally {
+                sending.unlock();
+            }
+        }
+
+        /// Commits the stream to this member, unless it has been evicted and is about to move.
+        private boolean acceptFirstResponse() {
+            sending.lock();
+            try {
+                if (!evicted) {
+                    responded = true;
+                    replay = null;
+                }
+            } finally {
+                sending.unlock();
+            }
+            if (Requests.isTransfer(method)) {
+                asked.member().calls.remove(this);
+            }
+            return responded;
         }
 
         @Override
@@ -220,12 +363,16 @@ public final class StreamCall<Q, A> {
         @Override
         public void onMessage(A message) {
             asked.heard();
-            listener.message(StreamCall.this, message);
+            if (responded || acceptFirstResponse()) {
+                listener.message(StreamCall.this, message);
+            }
         }
 
         @Override
         public void onClose(Status told, Metadata trailers) {
-            var status = CallFailure.named(told);
+            var status = evicted ? CallFailure.EVICTED : CallFailure.named(told);
+            closed = true;
+            asked.member().calls.remove(this);
             asked.callEnds(closing);
             var own = ownEnd;
             if (own != null) {
@@ -234,7 +381,7 @@ public final class StreamCall<Q, A> {
                 finish(CallFailure.CLOSED);
             } else if (status.isOk()) {
                 finish(null);
-            } else {
+            } else if (!(evicted ? reopen(0) : redirect(asked, status))) {
                 var failure = MessageSizeErrors.received(status, true);
                 if (failure.isStaleToken()) {
                     transport.refuse(token);

@@ -32,6 +32,7 @@ public final class Transport {
     private final ScheduledThreadPoolExecutor timer;
     private final ChannelFactory connector;
     private final Balancer balancer;
+    private final LeaderMonitor monitor;
     private final AuthTokenCache tokens;
     /// Endpoints that were asked for by name and get no other calls.
     private final ConcurrentHashMap<String, Endpoint> others = new ConcurrentHashMap<>();
@@ -55,6 +56,7 @@ public final class Transport {
         this.timer = timer;
         this.connector = new ChannelFactory(transportConfig);
         this.balancer = new Balancer(this::endpoint, transportConfig.executor());
+        this.monitor = new LeaderMonitor(this, balancer);
         this.tokens = new AuthTokenCache(this::loginForAll, transportConfig.executor());
     }
 
@@ -217,6 +219,7 @@ public final class Transport {
 
     public void endpoints(List<String> texts) {
         balancer.update(texts.stream().map(EndpointAddress::parse).toList());
+        monitor.activate();
     }
 
     /// Runs `task` later, not on the timer's own thread: what it sets off may be the user's; null if the
@@ -315,6 +318,10 @@ public final class Transport {
 
     Balancer balancer() {
         return balancer;
+    }
+
+    LeaderMonitor monitor() {
+        return monitor;
     }
 
     AuthTokenCache tokens() {

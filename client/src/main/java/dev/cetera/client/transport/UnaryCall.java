@@ -1,11 +1,13 @@
 package dev.cetera.client.transport;
 
-import dev.cetera.api.Refusal;
+import dev.cetera.client.transport.MemberState.Availability;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// What failed is sent again as [RetryPolicy] allows, at most [#MAX_ATTEMPTS] times, with a pause after each round
 /// of a quorum of endpoints. A request whose headers never left is known by a tracer: then even a write may go
 /// again.
+///
+/// With a choice of members, an attempt requires a leader, so that a member without one rejects it at admission and it
+/// can go to another. When no member has a leader, the request is sent without that requirement.
 ///
 /// Attempts follow one another, so their fields are confined to the attempt under way; `finished` decides
 /// between its end, the deadline, the caller who gives up, and the end of the client.
@@ -58,6 +63,10 @@ final class UnaryCall<Q, A> {
     /// When the attempt under way began: no member has had any of it before.
     private long sentNanos;
     private int logins;
+    /// Whether the current attempt requires a leader although the caller did not ask for that.
+    private boolean addedLeaderRequirement;
+    /// When a member first rejected an attempt for lack of a leader; null if none has.
+    private @Nullable Long leaderlessNanos;
     private @Nullable String usedToken;
     private @Nullable String refusedToken;
 
@@ -101,7 +110,39 @@ final class UnaryCall<Q, A> {
             transport.balancer().whenReady(next, () -> transport.pick(settings.endpoint(), null) != null);
             return;
         }
+        var monitor = transport.monitor();
+        boolean seeksLeader = seeksLeader();
+        if (seeksLeader && monitor.awaitsElection(chosen) && !isRepeatable()) {
+            pause();
+            return;
+        }
         endpoint = chosen;
+        if (seeksLeader && Requests.writesThenWaits(method) && chosen.member().isServing()) {
+            var context = Context.current(); // carries the caller's gRPC deadline
+            monitor.probe(chosen, leaderless -> context.run(leaderless ? next : () -> authenticateAndSend(chosen)));
+        } else {
+            authenticateAndSend(chosen);
+        }
+    }
+
+    /// Whether the call still avoids members without a leader. The time limit covers an endpoint whose probes succeed
+    /// while it rejects calls, such as a proxy.
+    private boolean seeksLeader() {
+        return transport.monitor().covers(settings)
+                && (leaderlessNanos == null || System.nanoTime() - leaderlessNanos < LeaderMonitor.ELECTION_NANOS);
+    }
+
+    private boolean isRepeatable() {
+        return retryPolicy == RetryPolicy.ALWAYS || Requests.isReadOnly(request);
+    }
+
+    private void pause() {
+        long nanos = TimeUnit.MICROSECONDS.toNanos(
+                PAUSE_MILLIS * ThreadLocalRandom.current().nextInt(900, 1101));
+        transport.afterPause(next, nanos);
+    }
+
+    private void authenticateAndSend(Endpoint chosen) {
         if (!transport.needsToken(method)) {
             send(chosen, AuthTokenCache.NONE);
             return;
@@ -128,6 +169,13 @@ final class UnaryCall<Q, A> {
             fail(CallFailure.withoutMetadata(e));
             return;
         }
+        addedLeaderRequirement = seeksLeader()
+                && chosen.member().isServing()
+                && !Requests.writesThenWaits(method)
+                && !headers.containsKey(LeaderMonitor.HAS_LEADER);
+        if (addedLeaderRequirement) {
+            headers.put(LeaderMonitor.HAS_LEADER, "true");
+        }
         handedOver = false;
         mayHaveArrived = true;
         if (finished.get()) {
@@ -147,12 +195,13 @@ final class UnaryCall<Q, A> {
             options = options.withDeadlineAfter(left, TimeUnit.NANOSECONDS);
         }
         chosen.callBegins(next);
+        var listener = new ResponseListener(chosen, tracer);
         ClientCall<Q, A> started;
         boolean begun = false; // then gRPC tells of its end
         try {
             started = chosen.newCall(method, options);
             call = started;
-            started.start(new ResponseListener(chosen, tracer), headers);
+            started.start(listener, headers);
             begun = true;
             started.request(2);
             started.sendMessage(request);
@@ -167,12 +216,14 @@ final class UnaryCall<Q, A> {
         handedOver = true;
         if (finished.get()) {
             started.cancel("context canceled", null); // gave up while it was being sent
+        } else if (transport.monitor().covers(settings)) {
+            listener.monitor(started);
         }
     }
 
     /// The end of one attempt.
     private void ended(Endpoint asked, Status status, boolean written, @Nullable A answer) {
-        boolean redirected = isForAnotherMember(status);
+        boolean redirected = isForAnotherMember(asked, status);
         boolean sent = written && !redirected;
         // When its time is over it may be on its way, though nothing of it was written.
         everSent |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
@@ -205,9 +256,7 @@ final class UnaryCall<Q, A> {
         } else if ((redirected || mayRepeat(status, sent)) && attempts.get() < MAX_ATTEMPTS) {
             inDoubt |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
             if (attempts.get() % transport.balancer().quorum() == 0) {
-                long nanos = TimeUnit.MICROSECONDS.toNanos(
-                        PAUSE_MILLIS * ThreadLocalRandom.current().nextInt(900, 1101));
-                transport.afterPause(next, nanos);
+                pause();
             } else {
                 attempt();
             }
@@ -216,18 +265,28 @@ final class UnaryCall<Q, A> {
         }
     }
 
-    /// Whether a member has rejected the call before executing it, and another endpoint may serve it.
-    private boolean isForAnotherMember(Status status) {
-        var text = status.getDescription();
-        return (Refusal.NOT_SUPPORTED_FOR_LEARNER.text().equals(text)
-                        || Refusal.DIVERGED.text().equals(text))
-                && settings.endpoint() == null
-                && transport.balancer().endpoints().size() > 1;
+    /// Returns whether the member rejected the call before executing it, and another endpoint may serve it. Reports
+    /// such a member to the monitor.
+    private boolean isForAnotherMember(Endpoint target, Status status) {
+        var availability = Availability.of(status);
+        if (availability == null || !transport.monitor().covers(settings)) {
+            return availability == Availability.LEADERLESS && addedLeaderRequirement; // the endpoints have changed
+        }
+        transport.monitor().report(target, availability);
+        if (availability == Availability.REJECTING) {
+            return true;
+        }
+        if (leaderlessNanos == null) {
+            leaderlessNanos = System.nanoTime();
+        }
+        return addedLeaderRequirement
+                || (!Requests.writesThenWaits(method) && transport.balancer().anyServing());
     }
 
     private boolean mayRepeat(Status status, boolean sent) {
+        boolean evicted = Objects.equals(status.getDescription(), CallFailure.EVICTED.getDescription());
         return switch (status.getCode()) {
-            case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent;
+            case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent || (evicted && isRepeatable());
             case DEADLINE_EXCEEDED -> retryPolicy == RetryPolicy.ALWAYS;
             // With a cause it was this side that failed, as over an answer that there is no memory for.
             case CANCELLED -> retryPolicy == RetryPolicy.ALWAYS && status.getCause() == null;
@@ -285,22 +344,48 @@ final class UnaryCall<Q, A> {
     /// A call whose time is over, or that was given up, ends without a word from the member: one that hangs
     /// must not pass for alive because of those who don't wait for it. A member may answer with these codes
     /// too; such an answer is no sign of life.
-    private static boolean comesFromTheMember(Status.Code code) {
+    static boolean comesFromTheMember(Status.Code code) {
         return code != Status.Code.UNAVAILABLE
                 && code != Status.Code.DEADLINE_EXCEEDED
                 && code != Status.Code.CANCELLED;
     }
 
-    private final class ResponseListener extends ClientCall.Listener<A> {
+    private final class ResponseListener extends ClientCall.Listener<A> implements MemberState.Evictable {
         private final Endpoint asked;
         private final int connection;
         private final HeadersTracer tracer;
         private @Nullable A answer;
+        private volatile @Nullable ClientCall<Q, A> monitored;
+        private volatile boolean evicted;
+        private volatile boolean closed;
 
         ResponseListener(Endpoint asked, HeadersTracer tracer) {
             this.asked = asked;
             this.connection = asked.connection();
             this.tracer = tracer;
+        }
+
+        /// Makes the attempt evictable. It must have been handed to gRPC completely.
+        void monitor(ClientCall<Q, A> started) {
+            monitored = started;
+            transport.monitor().register(asked, this);
+            if (closed) {
+                asked.member().calls.remove(this);
+            }
+        }
+
+        @Override
+        public boolean isRepeatable() {
+            return UnaryCall.this.isRepeatable();
+        }
+
+        @Override
+        public void evict() {
+            var running = monitored;
+            if (running != null && !closed) {
+                evicted = true;
+                running.cancel(CallFailure.EVICTED.getDescription(), null);
+            }
         }
 
         @Override
@@ -310,13 +395,18 @@ final class UnaryCall<Q, A> {
 
         @Override
         public void onClose(Status told, Metadata trailers) {
-            var status = CallFailure.named(told);
+            closed = true;
+            if (monitored != null) {
+                asked.member().calls.remove(this);
+            }
+            var status =
+                    evicted && told.getCode() == Status.Code.CANCELLED ? CallFailure.EVICTED : CallFailure.named(told);
             if (comesFromTheMember(status.getCode())) {
                 asked.heard();
             }
             asked.callEnds(next);
             // A connection that this side gives up may still flush what was handed over to it.
-            ended(asked, status, tracer.sent || asked.connection() != connection, answer);
+            ended(asked, status, tracer.sent || evicted || asked.connection() != connection, answer);
         }
     }
 }

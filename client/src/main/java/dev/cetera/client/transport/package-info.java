@@ -2,13 +2,14 @@
 /// Start at [Transport].
 ///
 /// - [Endpoint] holds one connection and detects when it hangs; [Balancer] picks an endpoint.
+/// - [LeaderMonitor] finds the members that have no leader, and moves calls away from them.
 /// - [UnaryCall] is one request with all its attempts; [StreamCall] is one stream.
 /// - [AuthTokenCache] handles authentication, and [TlsContexts] handles TLS.
 /// - [CallFuture] is the future of a response, [ChainedFuture] that of a response derived from others, and
 ///   [ReadOnlyFuture] that of an event that may never occur.
 ///
-/// This package treats messages as opaque. It reports failures as a [CallFailure], which the parent package converts to
-/// a public exception.
+/// Except for [Requests], this package treats messages as opaque. It reports failures as a [CallFailure], which the
+/// parent package converts to a public exception.
 @NullMarked
 package dev.cetera.client.transport;
 

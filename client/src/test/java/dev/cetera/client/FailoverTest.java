@@ -1,0 +1,192 @@
+package dev.cetera.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import io.grpc.Status;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Calls leave a member that has no leader or is a learner, and stay during an election.
+class FailoverTest {
+    private static final Duration SOON = Duration.ofSeconds(30);
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private FakeMember member(long id) throws IOException {
+        return evidence.closing(new FakeMember(id));
+    }
+
+    private Client connect(FakeMember... members) {
+        var client = evidence.closing(Client.builder()
+                .endpoints(List.of(members).stream().map(FakeMember::endpoint).toList())
+                .timeout(SOON)
+                .connect());
+        awaitConnected(client);
+        return client;
+    }
+
+    private static void awaitConnected(Client client) {
+        Await.await("all are connected", SOON, () -> client.connectedEndpoints().equals(client.endpoints()));
+    }
+
+    private static void add(Client client, FakeMember first, FakeMember second) {
+        client.endpoints(List.of(first.endpoint(), second.endpoint()));
+        awaitConnected(client);
+    }
+
+    @Test
+    void aRejectedWriteIsExecutedOnceElsewhereAndTheMemberIsUsedAgainLater() throws Exception {
+        var cut = member(1);
+        var healthy = member(2);
+        var client = connect(cut, healthy);
+        cut.leaderless = true;
+
+        for (int i = 0; i < 6; i++) {
+            assertThat(client.kv().put("k", "v").header().memberId()).isEqualTo(2);
+        }
+        assertThat(cut.count("Put")).isEqualTo(1);
+        assertThat(cut.admitted).isEmpty();
+        assertThat(healthy.count("Put")).isEqualTo(6);
+
+        cut.leaderless = false;
+        Await.await(
+                "it is used again", SOON, () -> client.kv().get("k").header().memberId() == 1);
+    }
+
+    @Test
+    void aWaitingReadMovesAndAWaitingWriteFailsInDoubt() throws Exception {
+        var cut = member(1);
+        var healthy = member(2);
+        healthy.silent.set(true);
+        cut.quorumLost = true;
+        var client = connect(cut, healthy);
+        var writes =
+                List.of(client.kv().async().put("k", "v"), client.kv().async().put("k", "v"));
+        Await.await("each has a write", SOON, () -> cut.count("Put") == 1 && healthy.count("Put") == 1);
+        healthy.silent.set(false);
+        var reads = List.of(client.kv().async().get("k"), client.kv().async().get("k"));
+        Await.await("a read waits", SOON, () -> cut.count("Range") == 1);
+
+        cut.leaderless = true;
+
+        for (var read : reads) {
+            assertThat(read.join().header().memberId()).isEqualTo(2);
+        }
+        assertThatThrownBy(() ->
+                        CompletableFuture.anyOf(writes.get(0), writes.get(1)).join())
+                .cause()
+                .isInstanceOfSatisfying(
+                        ConnectionException.class, e -> assertThat(e.fate()).isEqualTo(EtcdException.Fate.UNKNOWN));
+        assertThat(cut.count("Put") + healthy.count("Put")).isEqualTo(2);
+    }
+
+    @Test
+    void openCallsStayWhileNoMemberReachesAQuorum() throws Exception {
+        var candidate = member(1);
+        var follower = member(2);
+        follower.quorumLost = true;
+        candidate.slowPuts.set(true);
+        var client = connect(candidate);
+        var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
+        Await.await("the watch is open", SOON, () -> candidate.count("Watch") == 1);
+        add(client, candidate, follower);
+        var writes =
+                List.of(client.kv().async().put("k", "v"), client.kv().async().put("k", "v"));
+        Await.await("each has a write", SOON, () -> candidate.count("Put") == 1 && follower.count("Put") == 1);
+
+        candidate.leaderless = true;
+        Await.await("several probes have failed", SOON, () -> candidate.rejectedProbes.get() >= 5);
+        candidate.leaderless = false;
+        candidate.mayAnswerPuts.countDown();
+
+        assertThat(CompletableFuture.anyOf(writes.get(0), writes.get(1)).join()).isInstanceOf(PutResponse.class);
+        assertThat(candidate.count("Watch") + follower.count("Watch")).isEqualTo(1);
+        watch.close();
+    }
+
+    @Test
+    void withoutAnyLeaderRequestsAreSentWithoutRequiringOne() throws Exception {
+        var first = member(1);
+        var second = member(2);
+        var client = connect(first, second);
+        first.leaderless = true;
+        second.leaderless = true;
+
+        assertThat(client.kv()
+                        .get(KeyRange.of("k"), GetOption.DEFAULTS.withSerializable())
+                        .count())
+                .isEqualTo(1);
+        client.kv().put("k", "v");
+
+        assertThat(List.of(first, second).stream().flatMap(member -> member.admitted.stream()))
+                .containsExactlyInAnyOrder("Range", "Put");
+    }
+
+    @Test
+    void aSingleEndpointIsNeitherProbedNorAskedForALeader() throws Exception {
+        var only = member(1);
+        only.leaderless = true;
+        var client = connect(only);
+
+        var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
+        Await.await("the watch is open", SOON, () -> only.count("Watch") == 1);
+        client.kv().put("k", "v");
+
+        assertThat(only.needLeader).isEmpty();
+        assertThat(only.rejectedProbes).hasValue(0);
+        watch.close();
+    }
+
+    @Test
+    void streamsLeaveALearnerWhateverTheCodeOfItsError() throws Exception {
+        var text = Refusal.NOT_SUPPORTED_FOR_LEARNER.text();
+        var learner = member(1);
+        var voter = member(2);
+        for (var code : List.of(Status.UNAVAILABLE, Status.FAILED_PRECONDITION)) {
+            learner.rejectsAll = code.withDescription(text);
+            for (var method : List.of("Watch", "LeaseKeepAlive", "Snapshot", "Observe")) {
+                int before = learner.count(method);
+                // A new client does not know the learner, and starts with its first endpoint.
+                try (var client = connect(learner, voter)) {
+                    useStream(client, method, voter);
+                }
+                assertThat(learner.count(method)).as(method).isEqualTo(before + 1);
+            }
+        }
+    }
+
+    private static void useStream(Client client, String method, FakeMember voter) throws Exception {
+        switch (method) {
+            case "Watch" -> {
+                try (var unused = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS)) {
+                    assertThat(voter.watchStreams.take().requests.take().hasCreateRequest())
+                            .isTrue();
+                }
+            }
+            case "LeaseKeepAlive" ->
+                assertThat(client.lease().keepAliveOnce(7).header().memberId()).isEqualTo(2);
+            case "Snapshot" -> {
+                try (var snapshot = client.maintenance().snapshot()) {
+                    assertThat(snapshot.readNBytes(4)).asString().isEqualTo("half");
+                }
+            }
+            default -> {
+                var leader = new CompletableFuture<ElectionService.LeaderResponse>();
+                try (var unused = client.election().observe(Key.of("e"), leader::complete)) {
+                    assertThat(leader.get(30, TimeUnit.SECONDS).header().memberId())
+                            .isEqualTo(2);
+                }
+            }
+        }
+    }
+}
