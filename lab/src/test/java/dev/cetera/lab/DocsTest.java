@@ -40,6 +40,9 @@ final class DocsTest {
                         continue;
                     }
                     var source = block.group(2);
+                    if (source.contains("org.springframework.")) {
+                        continue; // Spring is not on this class path; ExamplesInteropTest compiles the example
+                    }
                     var name = PUBLIC_CLASS.matcher(source);
                     if (!name.find()) {
                         problems.add(ROOT.relativize(page) + ": no public class in\n" + source);

@@ -142,8 +142,14 @@ class ExamplesInteropTest {
 
     @Test
     void theSpringApplicationServes() throws Exception {
-        assertThat(maven(example("spring-boot"), Map.of(), "test"))
-                .contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
+        var project = example("spring-boot");
+        // The manual's application is compiled along, in a package that the example does not scan.
+        var documented = DocumentedProjectsTest.firstBlock("spring-boot.md", "java");
+        Files.writeString(
+                Files.createDirectory(project.resolve("src/main/java/manual")).resolve("Application.java"),
+                documented.replace("package example;", "package manual;"));
+
+        assertThat(maven(project, Map.of(), "test")).contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
     }
 
     /// Copies an example, and adds the root POM's profile with Error Prone to it.
