@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Starts calls on the transport with the settings (timeout, metadata, endpoint) of one view of the client.
 record CallInvoker(Transport transport, CallSettings settings) {
-    /// How often in a row a stream is opened again for want of a good token: a member may refuse each.
+    /// The maximum number of consecutive times that a stream is reopened with a new token, as a member may reject each.
     static final int MAX_LOGINS = 3;
 
     CallInvoker within(Duration timeout) {
@@ -25,7 +25,7 @@ record CallInvoker(Transport transport, CallSettings settings) {
         return new CallInvoker(transport, settings.withTimeout(timeout));
     }
 
-    /// For streams, which last.
+    /// Returns a copy without a timeout, for long-lived streams.
     CallInvoker untimed() {
         return new CallInvoker(transport, new CallSettings(null, settings.metadata(), settings.endpoint()));
     }
@@ -53,12 +53,12 @@ record CallInvoker(Transport transport, CallSettings settings) {
         return transport.open(method, settings, failed, listener);
     }
 
-    /// Whether a stream was refused for nothing but its token. The next one has another.
+    /// Returns whether a stream was rejected only because of its token. The next stream uses a new token.
     boolean hadStaleToken(@Nullable CallFailure failure) {
         return failure != null && transport.hasLogin() && failure.isStaleToken();
     }
 
-    /// Waits for a call; an interrupt cancels it. Right on virtual threads: it parks and holds no lock.
+    /// Waits for a call; an interrupt cancels it. Safe on virtual threads, because it parks without holding a lock.
     static <T> T await(CompletableFuture<T> future) {
         try {
             return future.get();
@@ -71,7 +71,7 @@ record CallInvoker(Transport transport, CallSettings settings) {
         }
     }
 
-    /// The failure with the stack of the thread that waits for it.
+    /// Returns the exception to throw for a failed call. An [EtcdException] gets the stack trace of the waiting thread.
     private static RuntimeException rethrown(@Nullable Throwable cause) {
         if (cause instanceof EtcdException failure) {
             failure.setStackTrace(new Throwable().getStackTrace());

@@ -40,16 +40,18 @@ public final class Client implements AutoCloseable {
     private final ClientExecutor executor;
     private final Transport transport;
     private final CallInvoker calls;
-    /// Tells the application's listeners.
+    /// Runs the application's listeners.
     private final Executor listeners;
     private final KV kv;
     private final Lease lease;
     private final KeepAliveManager keepAlives;
     private final Watch watch;
-    /// What members have published and is no endpoint; each is told of once.
+    /// The advertised client URLs that are not valid endpoints. Each is logged once.
     private final Set<String> leftOut = ConcurrentHashMap.newKeySet();
 
-    /// @param pool for the [ClientExecutor] that run everything but what [ClientConfig#executor] is for
+    /// Creates a client without waiting for a connection.
+    ///
+    /// @param pool the threads of the [ClientExecutor], which runs everything that [ClientConfig#executor] does not
     Client(ClientConfig config, Executor pool) {
         this.config = config;
         this.executor = new ClientExecutor(pool);
@@ -208,7 +210,7 @@ public final class Client implements AutoCloseable {
         executor.release();
     }
 
-    /// The calls of this client over a channel of the user's own.
+    /// Returns an invoker with this client's settings over an application-supplied channel.
     CallInvoker over(Channel channel, CallOptions options) {
         return new CallInvoker(transport.over(channel, options), calls.settings());
     }
@@ -252,7 +254,7 @@ public final class Client implements AutoCloseable {
         }
     }
 
-    /// Fails if any member is older than 3.2, or all fail to say.
+    /// Checks the members' versions. Fails if any is older than 3.2, or if no member responds.
     private CompletableFuture<?> oldest() {
         var asked = endpoints().stream()
                 .map(endpoint -> maintenance()
@@ -280,7 +282,7 @@ public final class Client implements AutoCloseable {
             int major = Integer.parseInt(parts[0]);
             return major < 3 || (major == 3 && parts.length > 1 && Integer.parseInt(parts[1]) < 2);
         } catch (NumberFormatException e) {
-            return false; // some other program's idea of a version
+            return false; // not an etcd version number
         }
     }
 
@@ -309,7 +311,8 @@ public final class Client implements AutoCloseable {
         });
     }
 
-    /// A member says what it was told to, be it a port of 0: that must not keep those of others from use.
+    /// Returns whether an advertised URL is a valid endpoint. Members advertise whatever they were configured with,
+    /// even port 0, and one invalid URL must not prevent the use of the others.
     private boolean isEndpoint(String url) {
         try {
             var unused = EndpointAddress.parse(url);

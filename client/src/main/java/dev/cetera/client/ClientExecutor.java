@@ -20,10 +20,10 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
 
     ClientExecutor(Executor pool) {
         this(pool, CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run));
-        later.execute(() -> {}); // so that the JVM's timer has its thread before there is none to be had
+        later.execute(() -> {}); // starts the JVM's timer thread while threads can still be created
     }
 
-    /// A pool of as many as are needed, none when nothing happens; they keep no process alive.
+    /// Returns an unbounded pool of daemon threads that end when idle.
     static Executor asNeeded() {
         var number = new AtomicInteger();
         return new ThreadPoolExecutor(
@@ -43,7 +43,7 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
         }
     }
 
-    /// Waits only while there is no memory even to put the task off.
+    /// Runs or postpones the task. Blocks only while there is not enough memory to postpone it.
     @Override
     public void execute(Runnable task) {
         while (!begun(task) && !putOff(task)) {
@@ -55,7 +55,7 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
         try {
             pool.execute(task);
             return true;
-        } catch (OutOfMemoryError e) { // how Java says that there is no thread
+        } catch (OutOfMemoryError e) { // the JVM cannot create a thread
             return false;
         }
     }

@@ -37,18 +37,18 @@ final class KeepAliveManager {
     private final CallInvoker calls;
     private final Executor listeners;
     private final SerialExecutor serial;
-    /// In the order in which they are renewed when several are due: whichever is added again becomes the last.
+    /// The leases in renewal order. Adding a lease again moves it to the end.
     private final Set<KeptLease> held = Collections.newSetFromMap(new LinkedHashMap<>(16, 0.75f, true));
-    /// Renewals that were sent over the stream and not answered, oldest first.
+    /// The renewals that await a response on the current stream, oldest first.
     private final ArrayList<InFlightRenewal> sent = new ArrayList<>();
 
     private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
     private @Nullable StreamCall<?, ?> failed;
-    /// When the stream was asked for.
+    /// When the current stream was requested.
     private long begunNanos;
 
     private boolean open;
-    /// Of [#tick], as long as leases are held.
+    /// The periodic [#tick]; null while no lease is held.
     private @Nullable ScheduledFuture<?> ticks;
 
     private boolean closed;
@@ -57,7 +57,9 @@ final class KeepAliveManager {
 
     private record InFlightRenewal(KeptLease lease, long nanos) {}
 
-    /// @param listeners runs what they are told, and nothing that another lease needs
+    /// Creates a manager without a stream.
+    ///
+    /// @param listeners runs the listeners' callbacks, and no work that other leases depend on
     KeepAliveManager(CallInvoker calls, Executor listeners) {
         this.calls = calls.requiringLeader();
         this.listeners = listeners;
@@ -91,7 +93,7 @@ final class KeepAliveManager {
         return fresh;
     }
 
-    // ---- serial executor only ----
+    // Serial executor only
 
     private void loseAll() {
         closed = true;
@@ -100,7 +102,7 @@ final class KeepAliveManager {
         }
     }
 
-    /// What goes wrong in one tick is made good by the next: nothing stops them but the end of the client.
+    /// Expires leases, maintains the stream and sends due renewals. If a tick fails, the next one repeats its work.
     private void tick() {
         if (ticks == null && !held.isEmpty()) {
             ticks = calls.transport().every(() -> serial.execute(this::tick), TICK_NANOS);
@@ -133,15 +135,15 @@ final class KeepAliveManager {
         }
     }
 
-    /// Whether the stream has been silent for too long. One that doesn't open may only lack a connection, but to
-    /// ask for another costs nothing.
+    /// Returns whether a renewal or the opening of the stream has timed out. A stream that has not opened may only
+    /// be waiting for a connection, but replacing it is harmless.
     private boolean isLate(long now) {
         return open
                 ? sent.stream().anyMatch(renewal -> now - renewal.nanos > renewal.lease.responseTimeoutNanos())
                 : now - begunNanos > MAX_ANSWER_NANOS;
     }
 
-    /// Doesn't wait to hear that it has ended: for want of memory that may never be told.
+    /// Cancels the stream and treats it as closed at once, because its close callback may be lost if memory runs out.
     private void giveUp(StreamCall<?, ?> silent) {
         ended(silent);
         silent.cancel();
@@ -197,8 +199,8 @@ final class KeepAliveManager {
         open = false;
         failed = gone;
         if (!sent.isEmpty()) {
-            // Members renew one after the other, and end the stream over one that they refuse: if it was this one's
-            // fault, it mustn't be in the way of the others again.
+            // Members renew in order and end the stream when they reject a renewal. The oldest pending lease may be the
+            // cause, so it moves to the end, where it cannot block the others again.
             var first = sent.get(0).lease;
             if (held.contains(first)) {
                 held.add(first);
@@ -212,19 +214,19 @@ final class KeepAliveManager {
 
     private void lose(KeptLease lease, EtcdException why) {
         lease.aliveUntilNanos = System.nanoTime() - 1;
-        // Not behind a listener that is busy: whoever looks at the future or asks isAlive() must not wait for it.
-        // And not here, where all other leases would wait for what the user does then.
+        // The future completes on a separate task. On the delivery executor a busy listener would delay it, and on this
+        // executor its dependents would delay all other leases.
         if (!lease.released) {
             calls.transport().executor().execute(() -> lease.lost.give(why));
         }
         lease.delivery.execute(() -> {
             if (!lease.released) {
                 lease.released = true;
-                lease.lost.give(why); // if it is not yet: who hears of it here finds it there
+                lease.lost.give(why); // the future must be complete before the listener runs
                 lease.listener.onLost(why);
             }
         });
-        held.remove(lease); // only now: if there was no memory to tell of it, the next tick does
+        held.remove(lease); // last, so that the next tick retries if the notification ran out of memory
     }
 
     private final class ResponseListener implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
@@ -283,7 +285,7 @@ final class KeepAliveManager {
             aliveUntilNanos = fromNanos + ttlNanos - Math.min(ttlNanos / 10, MAX_MARGIN_NANOS);
         }
 
-        /// How long an answer may take; leaves time to ask others before all is over.
+        /// Returns the timeout of a renewal, which leaves time to try other members before the lease expires.
         private long responseTimeoutNanos() {
             return Math.min(ttlNanos / 6, MAX_ANSWER_NANOS);
         }

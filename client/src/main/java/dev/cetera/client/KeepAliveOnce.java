@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One renewal, over a stream of its own, asked again of another member as long as only the way there or the token
-/// fails.
+/// A single lease renewal on its own stream. It is retried on another member after a connection failure or a stale
+/// token.
 final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
         implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
     private static final int MAX_ATTEMPTS = 100;
@@ -45,7 +45,7 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
 
     private void open(@Nullable StreamCall<?, ?> failed) {
         if (isOver()) {
-            return; // given up during the pause
+            return; // canceled during the backoff
         }
         attempts++;
         var left = calls;
@@ -62,7 +62,7 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
         var opened = left.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, this);
         stream = opened;
         if (isOver()) {
-            opened.cancel(); // given up before there was anything to cancel
+            opened.cancel(); // canceled before the stream was assigned
         }
     }
 

@@ -163,7 +163,7 @@ public final class KeyView implements AutoCloseable {
         return result;
     }
 
-    /// Page by page at the revision of the first, as long as the view is wanted.
+    /// Lists the range page by page at the revision of the first page, and stops if the view is closed.
     private void list(KeyRange from, Listing before, ChainedFuture<Listing> result) {
         if (isClosed()) {
             result.fail(new CanceledException(EtcdException.Fate.NOT_APPLIED));
@@ -185,7 +185,8 @@ public final class KeyView implements AutoCloseable {
                 },
                 failure -> {
                     if (failure instanceof RefusedException why && why.is(Refusal.COMPACTED)) {
-                        // The first page's revision may be gone before the last page is read: from the start.
+                        // The first page's revision was compacted before the last page was read, so the listing
+                        // restarts.
                         list(keys, new Listing(new TreeMap<>(), 0), result);
                     } else {
                         result.fail(failure);
@@ -204,7 +205,7 @@ public final class KeyView implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        // Before the watch begins, so that what it tells comes after.
+        // Listeners get the differences before the watch starts, so that its events follow them.
         tell(differences);
         lock.lock();
         try {
@@ -220,13 +221,13 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// After the history was compacted away. Goes on until it is done, refused, or nobody wants it any more.
+    /// Lists the range again after a compaction. Retries until it succeeds, is rejected, or the view is closed.
     private void listAgain() {
         var listed = list();
         var unused = listed.whenComplete((done, failure) -> SerialExecutor.run(() -> takeAgain(listed)));
     }
 
-    /// @param listed is done
+    /// Applies a completed listing, or handles its failure.
     private void takeAgain(CompletableFuture<Listing> listed) {
         if (isClosed()) {
             return;
@@ -252,7 +253,7 @@ public final class KeyView implements AutoCloseable {
     }
 
     private void end(EtcdException why) {
-        close(); // first: whoever hears of the end may wait for what ends with it
+        close(); // first, because dependents of `ended` may wait for something that close() releases
         ended.give(why);
     }
 
@@ -274,7 +275,7 @@ public final class KeyView implements AutoCloseable {
         return all;
     }
 
-    /// What one listener throws keeps nothing from the others.
+    /// Notifies the listeners. An exception from one does not affect the others.
     private void tell(List<WatchEvent> events) {
         if (!events.isEmpty()) {
             listeners.forEach(listener -> SerialExecutor.run(() -> listener.accept(events)));

@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The leaders of one election, over one stream after another as long as only the way to members or the token
-/// fails. A new stream begins with the leader that there is, who isn't told of again.
+/// Observes the leaders of one election, and reopens its stream after a connection failure or a stale token. A new
+/// stream starts with the current leader, which is not delivered twice.
 ///
-/// Confined to its serial executor, but for `closed`.
+/// Confined to its serial executor, except for `closed`.
 final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest, LeaderResponse> {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -26,7 +26,7 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
     private volatile boolean closed;
     private @Nullable StreamCall<LeaderRequest, LeaderResponse> stream;
     private @Nullable KeyValue last;
-    /// Since the last answer.
+    /// The number of reauthentications since the last response.
     private int logins;
 
     LeaderStream(CallInvoker calls, Key name, Consumer<ElectionService.LeaderResponse> listener) {
@@ -99,7 +99,8 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
         }
     }
 
-    /// A member of etcd that has lost its leader ends a stream that needs one as if this side had given up.
+    /// Returns whether the failure is transient. An etcd member that has lost its leader ends a stream that
+    /// requires one with "context canceled".
     private static boolean mayPass(EtcdException why) {
         return why.mayPass() || why.code() == Code.INTERNAL || why.text().equals("context canceled");
     }

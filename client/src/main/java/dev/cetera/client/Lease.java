@@ -146,8 +146,8 @@ public final class Lease {
                     .setTTL(ttl.getSeconds() + (ttl.getNano() > 0 ? 1 : 0))
                     .setID(id)
                     .build();
-            // A grant whose answer was lost leaves a lease that nobody keeps alive: it goes by itself. But one with
-            // a name must not be refused for its own sake.
+            // If the response is lost, a retry leaves an unused lease, which expires. With a fixed ID, however, the
+            // retry would be rejected because the first attempt created the lease.
             return calls.timed(
                     LeaseGrpc.getLeaseGrantMethod(),
                     request,

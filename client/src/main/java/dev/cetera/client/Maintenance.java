@@ -206,7 +206,7 @@ public final class Maintenance {
             return result;
         }
 
-        /// One after the other, as then there is never more than one request to give up.
+        /// Disarms the alarms sequentially, so that at most one request has to be canceled.
         private void disarm(List<Alarm> left, AlarmsResponse before, ChainedFuture<AlarmsResponse> result) {
             if (left.isEmpty()) {
                 result.succeed(before);

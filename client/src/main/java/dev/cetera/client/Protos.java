@@ -12,8 +12,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import java.util.List;
 import java.util.Optional;
 
-/// Requests and answers about keys, between our records and the wire's messages. Content is shared, not
-/// copied.
+/// Converts key-value requests and responses between the client's records and protobuf messages. Byte strings are
+/// shared, not copied.
 final class Protos {
     private Protos() {}
 
@@ -50,7 +50,7 @@ final class Protos {
                 .setMinCreateRevision(option.minCreateRevision())
                 .setMaxCreateRevision(option.maxCreateRevision())
                 .setSortTarget(sortTarget(option.sortBy()));
-        // The store's own order is that of keys, so that one needs no sorting.
+        // The store returns keys in ascending order, so that order needs no sorting.
         boolean natural =
                 option.sortBy() == GetOption.SortTarget.KEY && option.order() == GetOption.SortOrder.ASCENDING;
         return request.setSortOrder(natural ? RangeRequest.SortOrder.NONE : sortOrder(option.order()))

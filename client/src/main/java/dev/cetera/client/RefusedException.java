@@ -17,7 +17,7 @@ public sealed class RefusedException extends EtcdException permits CompactedExce
         super(codeOf(code, text), text, fate);
     }
 
-    /// Says no to a request that an earlier attempt may have carried out.
+    /// Returns the rejection of a request that an earlier attempt may have applied.
     static RefusedException inDoubt(Code code, String text) {
         return new RefusedException(code, text, Fate.UNKNOWN);
     }
@@ -50,8 +50,9 @@ public sealed class RefusedException extends EtcdException permits CompactedExce
         return refusal == null ? received : Code.of(refusal.code().value());
     }
 
-    /// A member that stops, loses its leader or runs out of time may have proposed before; and one that has no
-    /// room, for the change or for its answer, says so after the change.
+    /// Returns whether a rejected write may have been applied. A member that stops, loses its leader or times out
+    /// may already have proposed it. The errors for an exhausted quota and an oversized response can also follow
+    /// the write.
     private static Fate fateOf(Code code, String text) {
         var refusal = refusalOf(text);
         if (refusal == null) {

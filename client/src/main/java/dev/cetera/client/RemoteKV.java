@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// The members' own keys and values.
+/// The [AsyncKV] that sends each operation to a member.
 record RemoteKV(CallInvoker calls) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {

@@ -18,25 +18,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class SerialExecutor implements Executor {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 
-    /// After so long a turn ends, since others may wait for the same thread.
+    /// The length of a turn. It is limited because other executors may be waiting for the same thread.
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Executor own;
     private final Executor given;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    /// Tasks that have not ended.
+    /// The number of queued and running tasks.
     private final AtomicInteger waiting = new AtomicInteger();
-    /// Whether a turn is to begin. Invariant: then none is under way, and there are tasks for it.
+    /// Whether a turn is scheduled. Invariant: if so, no turn is running and the queue is not empty.
     private final AtomicBoolean due = new AtomicBoolean();
-    /// Made before it is needed, when there may be no memory for it: a turn that never begins holds up all tasks.
+    /// Allocated in advance, because a turn that cannot be scheduled for lack of memory would block all tasks.
     private final Runnable next = this::begin;
 
-    /// On the client's own threads.
+    /// Creates an executor that runs on the client's own threads.
     SerialExecutor(Executor own) {
         this(own, Runnable::run);
     }
 
-    /// @param own has a thread for every task
+    /// Creates an executor that runs its turns on a delegate.
+    ///
+    /// @param own the client's executor, which has a thread for every task
     SerialExecutor(Executor own, Executor given) {
         this.own = own;
         this.given = given;
@@ -61,19 +63,19 @@ final class SerialExecutor implements Executor {
         try {
             given.execute(this::turn);
         } catch (Throwable e) {
-            turn(); // refused
+            turn(); // the delegate rejected the turn
         }
         if (mayHaveDropped()) {
             turn();
         }
     }
 
-    /// A pool that is shut down may drop what it is given, or has, without a word.
+    /// Returns whether the delegate is shut down, in which case it may silently drop submitted and queued tasks.
     private boolean mayHaveDropped() {
         return given instanceof ExecutorService pool && pool.isShutdown();
     }
 
-    /// Whoever comes first has the turn that is due; there is nothing to do for others.
+    /// Runs the scheduled turn, unless another thread has claimed it.
     private void turn() {
         if (!due.compareAndSet(true, false)) {
             return;
@@ -88,8 +90,8 @@ final class SerialExecutor implements Executor {
         handOver();
     }
 
-    /// What a user's code throws is logged and goes no further, be it declared or not: other languages than Java
-    /// don't ask for that.
+    /// Runs application code and logs whatever it throws. That includes checked exceptions, which other JVM
+    /// languages need not declare.
     static void run(Runnable task) {
         try {
             task.run();
@@ -97,7 +99,7 @@ final class SerialExecutor implements Executor {
             try {
                 LOG.log(System.Logger.Level.ERROR, "uncaught exception in a callback", e);
             } catch (Throwable unsaid) {
-                // There may be no memory to say it.
+                // Logging can fail for lack of memory.
             }
         }
     }

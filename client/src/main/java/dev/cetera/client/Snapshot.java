@@ -71,7 +71,7 @@ public final class Snapshot extends InputStream {
     /// is deleted.
     public void saveTo(Path file) throws IOException {
         try (this) {
-            // Outside of what removes the file: one that was there before is not ours.
+            // Opened outside the block that deletes the file, so that an existing file is never deleted.
             var out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);
             try (out) {
                 transferTo(out);
@@ -118,7 +118,7 @@ public final class Snapshot extends InputStream {
                 throw new CanceledException(EtcdException.Fate.NOT_APPLIED);
             }
             if (piece.why != null) {
-                pieces.add(piece); // whoever reads on is told again
+                pieces.add(piece); // later reads fail in the same way
                 throw piece.why;
             }
             ended = piece.last;

@@ -16,7 +16,9 @@ public final class Watch {
     private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> hubs = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    /// @param listeners runs what they are told
+    /// Creates the service.
+    ///
+    /// @param listeners runs the listeners' callbacks
     Watch(CallInvoker calls, Executor listeners) {
         this.calls = calls;
         this.listeners = listeners;
@@ -46,7 +48,7 @@ public final class Watch {
         try {
             CallInvoker.await(iterator.watching().created());
         } catch (CompactedException e) {
-            return iterator; // its first batch says so
+            return iterator; // the iterator throws the exception on first use
         } catch (EtcdException e) {
             iterator.close();
             throw e;

@@ -108,12 +108,12 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         }
     }
 
-    /// What is there, or null.
+    /// Returns the next batch without blocking, or null. Throws if the watch has terminated and no batch remains.
     private @Nullable WatchBatch taken() {
         var batch = watcher.poll();
         if (batch == null) {
             var end = watcher.end();
-            // What came before the end may have slipped in between the two looks.
+            // A last batch may have arrived between the poll and the check for the end.
             batch = end == null ? null : watcher.poll();
             if (end != null && batch == null && !watcher.released()) {
                 throw end;

@@ -19,7 +19,7 @@ final class WatchListenerDispatcher implements Runnable {
         started.begin();
     }
 
-    /// There is another batch, or the end.
+    /// Schedules the delivery of one batch, or of the end of the watch.
     @Override
     public void run() {
         serial.execute(this::deliver);

@@ -31,10 +31,11 @@ import org.jspecify.annotations.Nullable;
 final class WatchMultiplexer {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long LAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    /// After what may well happen again, a refused token, a member with too much to do, or an answer that there
-    /// was no memory for: so that members aren't asked in a circle.
+    /// The backoff after a failure that is likely to recur: a rejected token, an overloaded member, or a response
+    /// that did not fit in memory.
     private static final long LONG_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    /// What members newer than etcd 3.3 say of a token from before a change of accounts, or before there were any.
+    /// The errors of etcd 3.4 and later for a token that predates a change of users or roles, or the enabling of
+    /// authentication.
     private static final List<String> OLD_TOKENS =
             List.of("etcdserver: revision of auth store is old", Refusal.USER_EMPTY.text());
 
@@ -86,7 +87,7 @@ final class WatchMultiplexer {
         });
     }
 
-    /// One that was held back, and whose user has caught up.
+    /// Resumes a paused watch whose consumer has caught up.
     void readmit(Watcher watcher) {
         serial.execute(() -> {
             if (watchers.contains(watcher) && watcher.id() < 0 && watcher != making && !wanted.contains(watcher)) {
@@ -102,7 +103,7 @@ final class WatchMultiplexer {
         });
     }
 
-    /// Where what the user does next doesn't hold up other watches.
+    /// Returns the executor on which application code does not delay other watches.
     Executor executor() {
         return calls.transport().executor();
     }
@@ -117,7 +118,7 @@ final class WatchMultiplexer {
         });
     }
 
-    // ---- serial executor only ----
+    // Serial executor only
 
     private void want(Watcher watcher) {
         wanted.add(watcher);
@@ -163,8 +164,8 @@ final class WatchMultiplexer {
         }
     }
 
-    /// An answer that can't be taken up ends the stream, so that it comes again: without it something would be
-    /// missing, and nobody would ask for the next.
+    /// Handles a response and requests the next. If handling fails, it cancels the stream, so that the watches
+    /// resume and receive the lost events again.
     private void take(StreamCall<?, ?> from, WatchResponse answer) {
         try {
             message(answer);
@@ -192,7 +193,7 @@ final class WatchMultiplexer {
         }
         var watcher = byId.get(answer.getWatchId());
         if (watcher == null) {
-            return; // on its way when the watch was taken off
+            return; // the response was in flight when the watch was canceled
         }
         if (answer.getCanceled()) {
             byId.remove(answer.getWatchId());
@@ -234,19 +235,19 @@ final class WatchMultiplexer {
                 byId.put(answer.getWatchId(), watcher);
                 watcher.created(answer.getWatchId(), Protos.header(answer.getHeader()));
             } else {
-                cancelOnMember(answer.getWatchId()); // closed in between
+                cancelOnMember(answer.getWatchId()); // closed while it was being created
             }
         }
         makeNext();
     }
 
-    /// The member has ended a watch.
+    /// Handles the cancellation of a watch by the member.
     private void canceled(Watcher watcher, WatchResponse answer) {
-        var reason = answer.getCancelReason(); // a refusal's text stands behind gRPC's words for its code
+        var reason = answer.getCancelReason(); // the error text follows a gRPC status prefix
         if (answer.getCompactRevision() != 0) {
             end(watcher, new CompactedException(answer.getCompactRevision(), Protos.header(answer.getHeader())));
         } else if (isForItsToken(watcher, reason)) {
-            // With a new stream comes a new token.
+            // A new stream is needed to send a new token.
             wanted.add(watcher);
             pauseNanos = LONG_PAUSE_NANOS;
             if (stream != null) {
@@ -260,7 +261,7 @@ final class WatchMultiplexer {
         }
     }
 
-    /// Whether a watch was refused for nothing but the token that its stream was opened with, or may have been.
+    /// Returns whether a watch may have been rejected only because of the token of its stream.
     private boolean isForItsToken(Watcher watcher, String reason) {
         return reason.endsWith(Refusal.INVALID_TOKEN.text())
                 || (calls.transport().hasLogin()
@@ -305,7 +306,7 @@ final class WatchMultiplexer {
             }
         }
         if (failure != null
-                && (failure.status().getCause() instanceof Error // there was no memory to read an answer
+                && (failure.status().getCause() instanceof Error // a response did not fit in memory
                         || failure.text().equals(Refusal.TOO_MANY_REQUESTS.text()))) {
             pauseNanos = LONG_PAUSE_NANOS;
         }
@@ -322,10 +323,10 @@ final class WatchMultiplexer {
         }
     }
 
-    /// Whether a new stream could not do better. What looks like a member in trouble is not.
+    /// Returns whether a new stream would fail in the same way. Failures of a member or its connection are not final.
     private static boolean isFinal(CallFailure failure) {
         return switch (failure.origin()) {
-            case CANCELED, DEADLINE -> false; // this hub's own doing
+            case CANCELED, DEADLINE -> false; // initiated by this multiplexer
             case CLOSED, LIMIT -> true;
             case REMOTE -> isRefusal(failure);
         };

@@ -4,7 +4,7 @@ import java.util.concurrent.Flow;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Between a watcher and a subscriber, by the rules of [Flow]. Confined to its serial executor.
+/// Delivers a watcher's batches to a subscriber according to the rules of [Flow]. Confined to its serial executor.
 final class WatchSubscription implements Flow.Subscription {
     private final Flow.Subscriber<? super WatchBatch> subscriber;
     private final SerialExecutor serial;
@@ -48,7 +48,8 @@ final class WatchSubscription implements Flow.Subscription {
         serial.execute(this::release);
     }
 
-    /// One batch, if it is wanted; the next is another task, so that a busy watch has its turns as others do.
+    /// Delivers one batch if there is demand. Each batch is a separate task, so that a busy watch shares the
+    /// executor fairly with others.
     private void deliver() {
         var from = watcher;
         if (!subscribed || from == null || ended || canceled || demand == 0) {
@@ -66,7 +67,7 @@ final class WatchSubscription implements Flow.Subscription {
         try {
             subscriber.onNext(batch);
         } catch (Throwable e) {
-            canceled = true; // it must not throw: it is taken to want no more
+            canceled = true; // a subscriber that throws is treated as canceled
             release();
             throw e;
         }

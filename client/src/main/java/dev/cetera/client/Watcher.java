@@ -9,17 +9,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// One watch: where it stands, and what waits for its user. `nextRevision` is where a member must go on so
-/// that nothing is missed and nothing comes twice: one past the last revision that is complete here.
+/// The position of one watch and its queue of undelivered batches. `nextRevision` is one past the last revision that
+/// was received completely. Resuming there neither loses nor repeats an event.
 ///
-/// What waits is bounded. A watch whose user is slow is taken off the member ("held back") and made again from
-/// `nextRevision` when the user has caught up, so it costs memory neither here nor there.
+/// The queue is bounded. If the consumer is slow, the watch is paused: it is canceled on the member, and created again
+/// from `nextRevision` when the consumer has caught up. Neither side buffers the events in between.
 ///
-/// Fields under the line belong to the hub's serial executor; the queue and the volatile ones are shared.
+/// The queue and the volatile fields are thread-safe. The marked sections are confined to the multiplexer's serial
+/// executor.
 final class Watcher implements Watching {
     private static final long HIGH_BYTES = 16L << 20;
     private static final long LOW_BYTES = 4L << 20;
-    /// What a batch costs beyond its keys and values.
+    /// The estimated memory of a batch besides its keys and values.
     private static final long BATCH_BYTES = 256;
 
     private final WatchMultiplexer hub;
@@ -33,18 +34,20 @@ final class Watcher implements Watching {
     private volatile boolean heldBack;
     private volatile @Nullable EtcdException end;
 
-    // ---- the hub's serial executor only ----
+    // Multiplexer's serial executor only
     private long nextRevision;
     private long id = -1;
     private boolean deniedBefore;
     private final List<WatchEvent> pieces = new ArrayList<>();
     private long pieceBytes;
-    /// How many batches, or ends, still lack their signal: one may fail for want of memory.
+    /// The number of signals still owed for batches and for the end. A signal can fail for lack of memory.
     private int unsignaled;
 
     private record QueuedBatch(WatchBatch batch, long bytes) {}
 
-    /// @param signal is run, by any thread, once for each batch that is new to [#poll], and for the [#end]
+    /// Creates a watcher that has not started.
+    ///
+    /// @param signal runs on any thread, once for each batch that [#poll] can return and once for the [#end]
     Watcher(WatchMultiplexer hub, KeyRange keys, WatchOption option, Runnable signal) {
         this.hub = hub;
         this.keys = keys;
@@ -66,7 +69,7 @@ final class Watcher implements Watching {
     public void close() {
         released = true;
         hub.remove(this);
-        var why = end; // who is told of it may close the watch before others hear that it was never created
+        var why = end; // a listener may close the watch before `created` has failed with this cause
         created.completeExceptionally(why == null ? new CanceledException(EtcdException.Fate.NOT_APPLIED) : why);
     }
 
@@ -74,7 +77,7 @@ final class Watcher implements Watching {
         return released;
     }
 
-    /// The next batch, or null.
+    /// Removes and returns the next batch, or returns null.
     @Nullable
     WatchBatch poll() {
         var next = queue.poll();
@@ -89,13 +92,13 @@ final class Watcher implements Watching {
         return next.batch;
     }
 
-    /// Why it has ended by itself, or null. What is queued still counts.
+    /// Returns why the watch terminated on its own, or null. Queued batches must still be delivered.
     @Nullable
     EtcdException end() {
         return end;
     }
 
-    // ---- the hub's serial executor only ----
+    // Multiplexer's serial executor only
 
     WatchCreateRequest request() {
         var request = WatchCreateRequest.newBuilder()
@@ -103,7 +106,7 @@ final class Watcher implements Watching {
                 .setRangeEnd(keys.end().content())
                 .setStartRevision(nextRevision)
                 .setPrevKv(option.previous() == Previous.RETURNED)
-                // Also for who is not told: a quiet watch must not need history that it has passed.
+                // Always requested, so that an idle watch advances its resume revision and survives compactions.
                 .setProgressNotify(true)
                 .setFragment(option.fragments() == WatchOption.Fragments.ALLOWED);
         switch (option.events()) {
@@ -130,23 +133,23 @@ final class Watcher implements Watching {
         hub.executor().execute(() -> created.complete(header));
     }
 
-    /// etcd 3.3 says "permission denied" to a token that it doesn't know, as after its start. So one denial is
-    /// not believed, until a watch was made in between.
+    /// Returns whether this is the first denial since the watch was last created. etcd 3.3 reports "permission
+    /// denied" for an unknown token, for example after a restart, so the first denial is retried with a new token.
     boolean mayBeDeniedForItsToken() {
         boolean first = !deniedBefore;
         deniedBefore = true;
         return first;
     }
 
-    /// The member knows it no more.
+    /// Resets the state after the watch has ceased to exist on the member.
     void forgotten() {
         id = -1;
         pieces.clear();
         pieceBytes = 0;
     }
 
-    /// Takes up events; those that were seen already, which a member may send again after it was asked anew,
-    /// are left out. True if it must be held back now.
+    /// Queues events, skipping those that a resumed watch has already received. Returns whether the watch must be
+    /// paused.
     boolean take(Header header, List<WatchEvent> events, long bytes, boolean more) {
         for (var event : events) {
             if (event.revision() >= nextRevision) {
@@ -179,7 +182,9 @@ final class Watcher implements Watching {
                 && offer(new WatchBatch(header, List.of()), BATCH_BYTES, nextRevision);
     }
 
-    /// @param next where a member must go on once the batch is in the queue, and not before
+    /// Queues a batch, and returns whether the watch must be paused.
+    ///
+    /// @param next the resume revision, which takes effect only once the batch is queued
     private boolean offer(WatchBatch batch, long bytes, long next) {
         if (released) {
             return false;
@@ -201,7 +206,8 @@ final class Watcher implements Watching {
         }
     }
 
-    /// After it was held back: the user may have caught up in between, so that no poll would readmit it.
+    /// Clears the pause and returns true if the consumer caught up while the watch was being paused. No later poll
+    /// would resume it then.
     boolean caughtUpMeanwhile() {
         if (heldBack && queuedBytes.get() <= LOW_BYTES) {
             heldBack = false;

@@ -35,7 +35,7 @@ public final class DoubleBarrier {
     /// Blocks until all participants have entered. If the call fails, for example on an interrupt or the loss of the
     /// session, the caller has not entered and may retry.
     public void enter() {
-        WaiterKey.await(session.waiterLeases().ended()); // or a place that was given up just now would count
+        WaiterKey.await(session.waiterLeases().ended()); // a key that is still being removed must not count
         var deadline = SessionDeadline.of(session);
         var mine = WaiterKey.take(deadline, waiters, Value.EMPTY);
         try {

@@ -55,13 +55,13 @@ public final class Election {
         try {
             observer.look();
         } catch (Throwable e) {
-            view.close(); // as nobody else can
+            view.close(); // the caller never receives the view
             throw e;
         }
         return view;
     }
 
-    /// Guarded by its lock.
+    /// Reports each change of the leader to a listener. Guarded by its lock.
     private static final class Observer {
         private final KeyView view;
         private final Consumer<KeyValue> listener;
@@ -95,7 +95,7 @@ public final class Election {
     /// A handle to leadership that was won, and may since have ended.
     public static final class Leadership implements AutoCloseable {
         private final WaiterKey waiter;
-        /// The revision at which the key was last written, as far as is known here.
+        /// The last known mod revision of the key.
         private volatile long written;
 
         Leadership(WaiterKey waiter) {
@@ -131,7 +131,8 @@ public final class Election {
             var key = waiter.key();
             var put = Op.put(key, proclamation, PutOption.DEFAULTS.withLease(waiter.leaseId()));
             while (true) {
-                // An attempt that was given up may be carried out at any time after, but then replaces nothing newer.
+                // An abandoned attempt may be applied at any later time. The comparison keeps it from overwriting a
+                // newer value.
                 var txn = Txn.when(Compare.modRevision(key).equalTo(written))
                         .then(put)
                         .otherwise(Op.get(key));
@@ -147,7 +148,7 @@ public final class Election {
                         .orElseThrow(() -> new ClientException(ClientException.Reason.ELECTION_NOT_LEADER));
                 written = now.modRevision();
                 if (now.value().equals(proclamation)) {
-                    return; // by an attempt whose answer was lost
+                    return; // written by an attempt whose response was lost
                 }
             }
         }

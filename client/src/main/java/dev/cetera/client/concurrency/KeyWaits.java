@@ -9,7 +9,7 @@ import dev.cetera.client.WatchOption;
 final class KeyWaits {
     private KeyWaits() {}
 
-    /// Returns when there is no key in `keys` any more.
+    /// Blocks until the range is empty.
     static void awaitNone(Client client, KeyRange keys) {
         while (true) {
             var now = client.kv().get(keys);
@@ -20,23 +20,24 @@ final class KeyWaits {
         }
     }
 
-    /// Returns when something in `keys` has changed at `from` or later, or may have: the history may be gone.
+    /// Blocks until a key in the range has changed at revision `from` or later. Also returns if that history is
+    /// compacted.
     static void awaitChange(Client client, KeyRange keys, long from, WatchOption.Events kind) {
         try (var events = client.watch().open(keys, changes(from, kind))) {
             events.next();
         } catch (CompactedException e) {
-            return; // whoever waits looks for himself
+            return; // the caller reads the current state
         }
     }
 
-    /// The same for who waits only as long as `deadline` lasts.
+    /// Blocks until a key in the range has changed or its history is compacted, and throws when `deadline` expires.
     static void awaitChange(SessionDeadline deadline, KeyRange keys, long from, WatchOption.Events kind) {
         try (var events = deadline.session().client().watch().begin(keys, changes(from, kind))) {
             while (events.poll(deadline.left(WaiterKey.SLICE_NANOS)).isEmpty()) {
-                // Looks at the session again.
+                // Each iteration checks the session again.
             }
         } catch (CompactedException e) {
-            return; // whoever waits looks for himself
+            return; // the caller reads the current state
         }
     }
 

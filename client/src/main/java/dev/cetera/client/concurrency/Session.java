@@ -76,8 +76,8 @@ public final class Session implements AutoCloseable {
         return stands() && waiterLeases.areAlive();
     }
 
-    /// The same for who has a place and looks at its lease himself: it costs no more when there are thousands. That
-    /// another place has lost its lease ends the session a little later.
+    /// A constant-time variant of [#isAlive] that ignores the waiter leases, for waiters that check their own. The
+    /// loss of another waiter's lease ends the session slightly later.
     boolean stands() {
         return !lost.isDone() && lease.isAlive();
     }
@@ -88,9 +88,9 @@ public final class Session implements AutoCloseable {
         return lost;
     }
 
-    /// Places that are still there go when their holders let go of them, or when their time is over; not at once,
-    /// as their holders are only now told. But they aren't renewed any more by then, since whoever hears of the
-    /// loss may wait for them.
+    /// Marks the session as lost. Waiter keys are not deleted here, because their holders are only now being
+    /// notified; they remain until they are released or expire. Their renewals stop first, since dependents of
+    /// `lost` may wait for the expiry.
     private void lose(EtcdException why) {
         if (losing.compareAndSet(false, true)) {
             waiterLeases.release();
@@ -108,11 +108,11 @@ public final class Session implements AutoCloseable {
     /// background.
     @Override
     public void close() {
-        boolean reliable = isAlive(); // by the clock, which says so before `lost` is done
+        boolean reliable = isAlive(); // the clock detects a loss before `lost` completes
         lease.close();
         var gone = waiterLeases.close();
         if (!reliable) {
-            // Most likely no member can be reached, and whoever lost the session has to act on that now.
+            // Probably no member is reachable, and the caller must be free to react to the loss now.
             var unused = waiterLeases.end(lease);
             return;
         }
@@ -120,10 +120,10 @@ public final class Session implements AutoCloseable {
             client.lease().within(ttl).revoke(leaseId());
         } catch (RefusedException e) {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
-                throw e; // one that is gone is what was wanted
+                throw e; // a lease that is already gone needs no revocation
             }
         } catch (CanceledException e) {
-            var unused = waiterLeases.end(lease); // this thread must not wait, but the members can be told
+            var unused = waiterLeases.end(lease); // this thread must not block, so revoke in the background
             throw e;
         }
         WaiterKey.await(gone);

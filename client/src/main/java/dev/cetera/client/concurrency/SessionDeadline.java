@@ -11,7 +11,7 @@ import java.util.function.Function;
 ///
 /// @param limitNanos the timeout, measured from `beganNanos`; [Long#MAX_VALUE] for none
 record SessionDeadline(Session session, long beganNanos, long limitNanos) {
-    /// For one request: what insists makes it again, so a member that swallows one costs no more than this.
+    /// The timeout of one attempt, which bounds the delay that an unresponsive member causes.
     private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long PAUSE_MILLIS = 50;
@@ -24,10 +24,10 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
         return new SessionDeadline(session, System.nanoTime(), limit.toNanos());
     }
 
-    /// What is left, but no more than `most`.
+    /// Returns the remaining time, at most `mostNanos`.
     ///
     /// @throws ClientException if the session is lost
-    /// @throws DeadlineException if the time is over
+    /// @throws DeadlineException if the deadline has expired
     Duration left(long mostNanos) {
         if (!session.stands()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
@@ -39,7 +39,7 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
         return Duration.ofNanos(Math.min(left, mostNanos));
     }
 
-    /// Does `work`, which is told how long it may take, until it is done or refused.
+    /// Retries `work` until it succeeds or fails permanently. Its argument is the timeout of the attempt.
     <T> T insist(Function<Duration, T> work) {
         while (true) {
             var left = left(REQUEST_NANOS);
@@ -58,7 +58,7 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
         try {
             Thread.sleep(PAUSE_MILLIS);
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // the next request says so
+            Thread.currentThread().interrupt(); // the next request fails because of the interrupt
         }
     }
 }

@@ -38,8 +38,8 @@ public final class Stm {
     private final Map<Key, GetResponse> reads = new LinkedHashMap<>();
     private final Map<Key, Optional<Value>> writes = new LinkedHashMap<>();
     private final Map<Key, GetResponse> prefetched;
-    /// Where the first read was; what was fetched ahead is all of one revision, and counts as read. Later answers name
-    /// the store's present revision, whatever they are about.
+    /// The revision of the first read. Prefetched keys share one revision and count as read. Later responses cannot
+    /// supply it, because their header has the store's current revision even for a read in the past.
     private long firstRevision;
 
     /// The isolation level: what must remain unchanged until the commit.
@@ -156,7 +156,7 @@ public final class Stm {
         return client.kv().commit(new Txn(compares, success, failure));
     }
 
-    /// What the refused commit has read for the next run: all at one revision.
+    /// Returns the reads of a failed commit, all at one revision, to prefetch them for the next run.
     private Map<Key, GetResponse> readAgain(TxnResponse refused) {
         var fresh = new HashMap<Key, GetResponse>();
         int index = 0;

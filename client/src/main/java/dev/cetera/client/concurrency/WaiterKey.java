@@ -34,9 +34,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// create revision and does nothing. A late put would recreate the key after the waiter has left, and nothing would
 /// delete it. The lease is therefore revoked when such a waiter leaves, which makes members reject the put.
 final class WaiterKey {
-    /// Whoever waits notices after so long at the latest that his session is lost.
+    /// The longest time until a waiter notices that its session is lost.
     static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /// After so long the queue is looked at again, whatever the watch has said.
+    /// The interval at which the queue is read again, even without a watch event.
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Session session;
@@ -46,7 +46,9 @@ final class WaiterKey {
     private final boolean mayComeAgain;
     private final AtomicBoolean left = new AtomicBoolean();
 
-    /// @param mayComeAgain a request for it was given up, and may still be carried out
+    /// Creates a handle to an existing key.
+    ///
+    /// @param mayComeAgain whether an abandoned put of the key may still be applied
     private WaiterKey(Session session, KeepAlive lease, Key key, long number, boolean mayComeAgain) {
         this.session = session;
         this.lease = lease;
@@ -55,7 +57,9 @@ final class WaiterKey {
         this.mayComeAgain = mayComeAgain;
     }
 
-    /// @param queue the keys of this queue begin with it
+    /// Creates a key at the end of a queue.
+    ///
+    /// @param queue the prefix of the queue's keys
     static WaiterKey take(SessionDeadline deadline, Key queue, Value value) {
         var leases = deadline.session().waiterLeases();
         try {
@@ -64,7 +68,7 @@ final class WaiterKey {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
                 throw e;
             }
-            // Somebody has revoked a lease that was kept for later.
+            // Another client has revoked a pooled lease.
             return take(deadline, deadline.insist(leases::fresh), queue, value);
         }
     }
@@ -89,7 +93,7 @@ final class WaiterKey {
                     : answer.get(0).first().orElseThrow().createRevision();
             return new WaiterKey(session, lease, key, number, doubt.get());
         } catch (RuntimeException e) {
-            // It may be there all the same, and would be in everybody's way.
+            // The key may have been created anyway, and would block all later waiters.
             var unused = session.waiterLeases().end(lease);
             throw e;
         }
@@ -115,19 +119,19 @@ final class WaiterKey {
         return session;
     }
 
-    /// Whether it may be relied upon, by this side's clock.
+    /// Returns whether the key can be relied on, according to the local clock.
     boolean isAlive() {
         return session.stands() && lease.isAlive();
     }
 
-    /// Holds as long as the place is kept.
+    /// Returns a condition that holds while this key exists with its original create revision.
     Compare isKept() {
         return Compare.createRevision(key).equalTo(number);
     }
 
-    /// Whether no key of `before` has a lower number.
+    /// Returns whether no key in `before` has a lower create revision.
     ///
-    /// @throws ClientException if the place was lost
+    /// @throws ClientException if this key was lost
     boolean hasTurn(KeyRange before, SessionDeadline deadline) {
         if (predecessor(before, deadline).isPresent()) {
             return false;
@@ -136,8 +140,8 @@ final class WaiterKey {
         return true;
     }
 
-    /// To have nobody before it counts only for a place that is still there after that was seen: others may have
-    /// had their turn since it went.
+    /// Verifies that this key still exists after the check for predecessors. If it was deleted, other waiters may
+    /// have had their turn since.
     private void requireKept(SessionDeadline deadline) {
         var own = deadline.insist(limit -> kv(limit).get(key));
         if (own.first().filter(kv -> kv.createRevision() == number).isEmpty() || !isAlive()) {
@@ -154,7 +158,7 @@ final class WaiterKey {
 
     private record Predecessor(Key key, long seenAt) {}
 
-    /// Waits until no key of `before` has a lower number. If it doesn't come to that, the place is left.
+    /// Blocks until no key in `before` has a lower create revision. Leaves the queue on any failure.
     void awaitTurn(KeyRange before, SessionDeadline deadline) {
         try {
             for (var next = predecessor(before, deadline); next.isPresent(); next = predecessor(before, deadline)) {
@@ -167,8 +171,8 @@ final class WaiterKey {
         }
     }
 
-    /// Returns when the predecessor is gone, or may be. There is one watch for as long as that takes: when
-    /// thousands wait, it is not made at once.
+    /// Blocks until the predecessor is deleted, or may have been. It keeps one watch for the whole wait, because
+    /// creating a watch is slow when there are thousands of waiters.
     private void awaitDeletion(Predecessor predecessor, KeyRange before, SessionDeadline deadline) {
         var option = WatchOption.DEFAULTS
                 .withStartRevision(predecessor.seenAt() + 1)
@@ -186,11 +190,11 @@ final class WaiterKey {
                 }
             }
         } catch (CompactedException e) {
-            return; // what it waits for may have been in the history that is gone
+            return; // the deletion may have been in the compacted history
         }
     }
 
-    /// Gives the place up; returns when it is gone, or the session is.
+    /// Leaves the queue. Blocks until the key is deleted or the session is lost.
     void leave() {
         if (!left.compareAndSet(false, true)) {
             return;
@@ -212,14 +216,14 @@ final class WaiterKey {
         session.waiterLeases().giveBack(lease);
     }
 
-    /// Gives the place up without waiting, for those who can't: the thread may have been interrupted.
+    /// Leaves the queue in the background, for callers that cannot block, such as an interrupted thread.
     void leaveLater() {
         if (left.compareAndSet(false, true)) {
             var unused = session.waiterLeases().end(lease);
         }
     }
 
-    /// Waits for what goes on in the background anyway; an interrupt ends the waiting.
+    /// Waits for background work. An interrupt ends the wait but not the work.
     static void await(CompletableFuture<?> gone) {
         try {
             gone.get();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// long ago the waiter left, unless the lease in the request is gone. A lease that an in-flight request may still name
 /// is therefore revoked; all others are reused, which costs no request. Guarded by its lock.
 final class WaiterLeasePool {
-    /// More are not kept for later.
+    /// The maximum number of leases kept for reuse.
     private static final int MAX_IDLE = 8;
 
     private static final Duration REQUEST = Duration.ofSeconds(10);
@@ -39,23 +39,25 @@ final class WaiterLeasePool {
     @GuardedBy("lock")
     private final Set<KeepAlive> taken = new HashSet<>();
 
-    /// Done when all is revoked that was to be until now.
+    /// Completes when all revocations started so far have ended.
     @GuardedBy("lock")
     private CompletableFuture<?> ending = CompletableFuture.allOf();
 
     @GuardedBy("lock")
     private boolean closed;
 
-    /// @param onLost hears of a lease that is lost while a place has it
+    /// Creates an empty pool.
+    ///
+    /// @param onLost called when a lease is lost while a waiter key uses it
     WaiterLeasePool(Client client, Duration ttl, Consumer<EtcdException> onLost) {
         this.client = client;
         this.ttl = ttl;
         this.onLost = onLost;
     }
 
-    /// One that served before, if there is one, or a new one.
+    /// Returns an idle lease, or grants a new one.
     ///
-    /// @param limit for the request for a new one
+    /// @param limit the timeout of the grant
     KeepAlive take(Duration limit) {
         var known = idleOne();
         return known != null ? known : fresh(limit);
@@ -78,7 +80,7 @@ final class WaiterLeasePool {
         }
     }
 
-    /// A new one.
+    /// Grants a new lease and keeps it alive.
     KeepAlive fresh(Duration limit) {
         var lease = client.lease().within(limit).hold(ttl, why -> {});
         boolean late;
@@ -112,7 +114,7 @@ final class WaiterLeasePool {
         }
     }
 
-    /// Whether all that places have may be relied upon.
+    /// Returns whether all leases in use can be relied on.
     boolean areAlive() {
         lock.lock();
         try {
@@ -122,7 +124,7 @@ final class WaiterLeasePool {
         }
     }
 
-    /// For the next place: no key is on it, and no request that names it is under way.
+    /// Returns a lease to the pool. It must have no attached key, and no in-flight request may name it.
     void giveBack(KeepAlive lease) {
         boolean kept;
         lock.lock();
@@ -139,9 +141,8 @@ final class WaiterLeasePool {
         }
     }
 
-    /// Revokes it, and with it the key on it and whatever may still come to be on it. Goes on in the
-    /// background until that is done or refused, the lease's time is over, or the client is closed; done in
-    /// any of these cases.
+    /// Revokes a lease in the background, which deletes its key and invalidates late requests. The future completes
+    /// when the revocation succeeds or is rejected, the lease has expired, or the client is closed.
     CompletableFuture<?> end(KeepAlive lease) {
         var done = new CompletableFuture<@Nullable Void>();
         lock.lock();
@@ -168,14 +169,14 @@ final class WaiterLeasePool {
         });
     }
 
-    /// No more renewals of any, and none to be had any more.
+    /// Closes the pool and stops renewing its leases.
     void release() {
         for (var lease : closeAll()) {
             lease.close();
         }
     }
 
-    /// Revokes all; done when that is, and what [#end] had begun before.
+    /// Closes the pool and revokes its leases. The future also covers the revocations that [#end] started earlier.
     CompletableFuture<?> close() {
         for (var lease : closeAll()) {
             var unused = end(lease);
@@ -183,7 +184,7 @@ final class WaiterLeasePool {
         return ended();
     }
 
-    /// Done when what [#end] has begun until now is.
+    /// Returns a future that completes when all revocations started so far have ended.
     CompletableFuture<?> ended() {
         lock.lock();
         try {

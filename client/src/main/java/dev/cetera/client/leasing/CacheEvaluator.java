@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
 /// @param states the state of each key; null if it is unknown
 /// @param header the header of all responses
 record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
-    /// What is known of a key; its value is null if it doesn't exist.
+    /// The cached state of a key; `kv` is null if the key does not exist.
     record State(@Nullable KeyValue kv) {
         static final State ABSENT = new State(null);
 
-        /// Whether it changes without a write.
+        /// Returns whether the key is attached to a lease, and so can disappear without a write.
         boolean goesByItself() {
             return kv != null && kv.lease() != 0;
         }
     }
 
-    /// Whether a get of one key as it is now.
+    /// Returns whether the operation reads a single key at the current revision.
     static boolean isOfOneKey(Op.Get get) {
         return get.keys().isSingle()
                 && get.option().revision() == 0
@@ -47,7 +47,8 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
         return state == null ? null : answer(state, get.option(), header);
     }
 
-    /// What a get of one key finds. The count is of all there is, also of what the bounds leave out.
+    /// Returns the response to a read of one key. As in etcd, the count includes a key that the revision filters
+    /// exclude.
     static GetResponse answer(State state, GetOption option, Header header) {
         var kv = state.kv();
         if (kv == null) {
@@ -88,12 +89,13 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
             responses.add(response);
         }
         if (txn.compares().isEmpty() && responses.isEmpty()) {
-            return null; // only a member knows the revision that it asks for
+            return null; // an empty txn asks for the current revision, which only a member knows
         }
         return new TxnResponse(header, holds, responses);
     }
 
-    /// One that doesn't hold is enough, whatever the others may be.
+    /// Returns whether all comparisons hold, or null if that is unknown. One failed comparison decides, even if
+    /// others are unknown.
     private @Nullable Boolean holds(List<Compare> compares) {
         boolean known = true;
         for (var compare : compares) {
@@ -112,7 +114,7 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
         if (compare.operand() instanceof Compare.Operand.Numeral numeral) {
             difference = Long.compare(kv == null ? 0 : number(compare.property(), kv), numeral.number());
         } else if (kv == null) {
-            return false; // what doesn't exist has no value to compare
+            return false; // a value comparison fails for a missing key
         } else {
             var wanted = ((Compare.Operand.Content) compare.operand()).value();
             difference = Arrays.compareUnsigned(kv.value().bytes(), wanted.bytes());

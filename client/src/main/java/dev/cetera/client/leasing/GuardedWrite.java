@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the current attempt; attempts are sequential.
 final class GuardedWrite<T extends OpResponse> {
-    /// After so long leasing keys are looked at again, whatever the watch has said.
+    /// The interval at which the leasing keys are read again, even without a watch event.
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Leasing leasing;
@@ -49,7 +49,9 @@ final class GuardedWrite<T extends OpResponse> {
     private final ChainedFuture<T> result = new ChainedFuture<>();
     private long listed;
 
-    /// @param answer what the caller gets of a transaction whose first response is that to `op`
+    /// Creates a write that has not started.
+    ///
+    /// @param answer maps the transaction's response, whose first element belongs to `op`, to the caller's result
     GuardedWrite(
             Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> answer) {
         this.leasing = leasing;
@@ -97,7 +99,7 @@ final class GuardedWrite<T extends OpResponse> {
         result.succeed(answer.apply(done));
     }
 
-    // ---- the transaction ----
+    // The transaction
 
     private Txn conditional(Map<Key, LeaseCache.Entry> own, List<Key> looked) {
         var compares = new ArrayList<Compare>();
@@ -120,8 +122,8 @@ final class GuardedWrite<T extends OpResponse> {
         return new Txn(compares, ops, seen);
     }
 
-    /// The keys that are looked at after the write, in the same moment, since nothing else says how it left
-    /// them.
+    /// Returns the owned keys that the transaction reads back after the write, because no other response has their
+    /// new state.
     private List<Key> looked(Map<Key, LeaseCache.Entry> own) {
         return op instanceof Op.Delete
                 ? List.of()
@@ -152,7 +154,7 @@ final class GuardedWrite<T extends OpResponse> {
                 valueIsKnown() && op instanceof Op.Put put ? CacheEvaluator.with(kv, put.value()) : kv);
     }
 
-    // ---- when it isn't done ----
+    // Failures and conflicts
 
     private void failed(LeasingSession session, Map<Key, LeaseCache.Entry> own, Throwable failure) {
         if (failure instanceof EtcdException why && why.fate() == Fate.NOT_APPLIED) {
@@ -163,7 +165,7 @@ final class GuardedWrite<T extends OpResponse> {
         result.fail(failure);
     }
 
-    /// Sees to it that the leasing keys that are in the way go, then begins again.
+    /// Has the conflicting leasing keys deleted, then retries the write.
     private void clear(LeasingSession session, Map<Key, LeaseCache.Entry> own, TxnResponse seen) {
         var there = new HashMap<Key, KeyValue>();
         for (var response : seen.responses()) {
@@ -184,7 +186,7 @@ final class GuardedWrite<T extends OpResponse> {
             if (leasingKey.lease() != session.leaseId()) {
                 gone.add(revoked(leasingKey));
             } else if (!session.cache().has(key, since)) {
-                // Left over, or its answer is still to come, and must not make the key ours then.
+                // The leasing key is orphaned, or its acquisition is still in flight and must not cache the key.
                 session.cache().forget(key, Long.MAX_VALUE);
                 gone.add(session.released(key, since).thenApply(nothing -> true));
             }
@@ -197,8 +199,8 @@ final class GuardedWrite<T extends OpResponse> {
         });
     }
 
-    /// Asks the owner to give a key up. True when the leasing key is gone, false when it is time to look
-    /// again.
+    /// Asks the owner to release a key. Completes with true when the leasing key is gone, and with false when it is
+    /// time to check again.
     private CompletableFuture<Boolean> revoked(KeyValue leasingKey) {
         var name = leasingKey.key();
         var wish = Txn.when(Compare.createRevision(name).equalTo(leasingKey.createRevision()))
@@ -227,7 +229,7 @@ final class GuardedWrite<T extends OpResponse> {
                 done.complete(false);
             }
         };
-        // The application's executor may be busy waiting for this very write.
+        // The application's executor may be blocked waiting for this write.
         var watching = leasing.client().watch().listen(KeyRange.of(name), option, listener, Runnable::run);
         var unused = result.whenComplete((nothing, failure) -> done.complete(false));
         var unusedToo = done.whenComplete((nothing, failure) -> watching.close());

@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by its lock.
 final class LeaseCache {
-    /// So long a key is left to others after it was theirs, or they have asked for it.
+    /// How long a key is not acquired after another client has owned it or requested its release.
     private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /// More resting keys are not remembered.
+    /// The maximum number of keys in cooldown.
     private static final int MOST_RESTING = 10_000;
 
     private final int mostKeys;
@@ -45,15 +45,15 @@ final class LeaseCache {
     private final LongSupplier nanoTime;
     private final ReentrantLock lock = new ReentrantLock();
 
-    /// Those that were used last at the end.
+    /// The owned keys, least recently used first.
     @GuardedBy("lock")
     private final LinkedHashMap<Key, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
-    /// Keys that are being made ours; the revision at which their leasing key was last revoked or deleted.
+    /// The keys being acquired, each with the revision at which its leasing key was last revoked or deleted.
     @GuardedBy("lock")
     private final Map<Key, Long> acquiring = new HashMap<>();
 
-    /// Until when keys rest, the first to be over first.
+    /// The keys in cooldown with the end of their cooldown, earliest first.
     @GuardedBy("lock")
     private final LinkedHashMap<Key, Long> resting = new LinkedHashMap<>();
 
@@ -63,7 +63,7 @@ final class LeaseCache {
     @GuardedBy("lock")
     private boolean ended;
 
-    /// One key. Its fields but the first two are guarded by the lock.
+    /// An owned key. Its mutable fields are guarded by the cache's lock.
     static final class Entry {
         private final Key key;
         private final long since;
@@ -88,10 +88,12 @@ final class LeaseCache {
         }
     }
 
-    /// What was given up, for its leasing key to be deleted.
+    /// An evicted key whose leasing key must be deleted.
     record Release(Key key, long since) {}
 
-    /// @param alive whether the lease may be relied upon now
+    /// Creates an empty cache.
+    ///
+    /// @param alive whether the lease can currently be relied on
     LeaseCache(int mostKeys, BooleanSupplier alive, LongSupplier nanoTime) {
         this.mostKeys = mostKeys;
         this.alive = alive;
@@ -107,9 +109,9 @@ final class LeaseCache {
         }
     }
 
-    // ---- reading ----
+    // Reads
 
-    /// The answer of a member that has what is here, or null if it can't be given here.
+    /// Returns the response that a member would give, or null if the cache cannot serve the read.
     @Nullable
     GetResponse get(Op.Get get) {
         lock.lock();
@@ -121,7 +123,7 @@ final class LeaseCache {
         }
     }
 
-    /// The same of a transaction that turns out to read only keys of ours, all at one moment.
+    /// Evaluates a transaction atomically. Returns null unless it only reads owned keys.
     @Nullable
     TxnResponse get(Txn txn) {
         lock.lock();
@@ -133,7 +135,7 @@ final class LeaseCache {
         }
     }
 
-    /// Null of what isn't known here.
+    /// Returns a lookup that yields null for keys that are not cached or have a write in flight.
     private static Function<Key, CacheEvaluator.@Nullable State> states(Map<Key, Entry> entries) {
         return key -> {
             var entry = entries.get(key);
@@ -141,7 +143,7 @@ final class LeaseCache {
         };
     }
 
-    /// Something that a member has said. What is owned is as it is here at that revision too.
+    /// Records the header of a member's response. Owned keys have their cached state at that revision too.
     void saw(Header header) {
         lock.lock();
         try {
@@ -153,9 +155,9 @@ final class LeaseCache {
         }
     }
 
-    // ---- becoming the owner ----
+    // Acquisition
 
-    /// Whether a key may be made ours now. If so, [#acquired] or [#notAcquired] must follow.
+    /// Returns whether the key may be acquired now. If so, [#acquired] or [#notAcquired] must follow.
     boolean mayAcquire(Key key) {
         lock.lock();
         try {
@@ -173,8 +175,8 @@ final class LeaseCache {
         }
     }
 
-    /// The leasing key was made at the header's revision, when the key was `state`. What is given up for it,
-    /// or itself if it was lost meanwhile, must be released.
+    /// Caches a key whose leasing key was created at the header's revision. Returns the keys to release: those
+    /// evicted for capacity, or this one if its ownership was lost in the meantime.
     List<Release> acquired(Key key, @Nullable KeyValue state, Header header) {
         lock.lock();
         try {
@@ -202,7 +204,7 @@ final class LeaseCache {
         return all;
     }
 
-    /// Somebody else has it, or it can't be had.
+    /// Ends an acquisition that failed or found another owner, and starts the key's cooldown.
     void notAcquired(Key key) {
         lock.lock();
         try {
@@ -213,7 +215,7 @@ final class LeaseCache {
         }
     }
 
-    /// Leaves the key to others for a while.
+    /// Starts a cooldown, during which the key is not acquired.
     void rest(Key key) {
         lock.lock();
         try {
@@ -236,9 +238,9 @@ final class LeaseCache {
         }
     }
 
-    // ---- losing it ----
+    // Eviction
 
-    /// The leasing key was revoked or deleted at `revision`: what was made ours before is not ours any more.
+    /// Evicts a key if it was acquired no later than `revision`, at which its leasing key was revoked or deleted.
     void forget(Key key, long revision) {
         lock.lock();
         try {
@@ -263,9 +265,9 @@ final class LeaseCache {
         }
     }
 
-    // ---- writing ----
+    // Writes
 
-    /// Whether the key is owned through just this leasing key.
+    /// Returns whether the key is owned through the leasing key with create revision `since`.
     boolean has(Key key, long since) {
         lock.lock();
         try {
@@ -276,8 +278,7 @@ final class LeaseCache {
         }
     }
 
-    /// Begins a write: those of its keys that are owned, of which nothing is answered until [#written] or
-    /// [#notWritten].
+    /// Begins a write and returns the owned keys in its scope. They are not served until [#written] or [#notWritten].
     Map<Key, Entry> beginWrite(WriteSet scope) {
         lock.lock();
         try {
@@ -300,7 +301,7 @@ final class LeaseCache {
         }
     }
 
-    /// A write that nothing came of.
+    /// Ends a write that was not applied.
     void notWritten(Map<Key, Entry> written) {
         lock.lock();
         try {
@@ -310,10 +311,10 @@ final class LeaseCache {
         }
     }
 
-    /// A write that may have been done. Whatever isn't surely known, because its state is not in `states`, or
-    /// can't be kept, is forgotten and must be released.
+    /// Ends a write that may have been applied. Evicts the keys that are missing from `states` or now have a lease,
+    /// and returns them for release.
     ///
-    /// @param states as they were left at `revision`
+    /// @param states the states of the keys at `revision`
     List<Release> written(Map<Key, Entry> written, Map<Key, CacheEvaluator.State> states, long revision) {
         lock.lock();
         try {

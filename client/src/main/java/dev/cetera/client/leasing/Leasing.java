@@ -98,7 +98,7 @@ public final class Leasing implements AutoCloseable {
         last.gone().join();
     }
 
-    /// The present one; or the last one, which owns nothing, while there is none.
+    /// Returns the current session. Between sessions it returns the previous one, which owns no keys.
     LeasingSession session() {
         return session.get();
     }
@@ -132,7 +132,7 @@ public final class Leasing implements AutoCloseable {
             }
             session.set(next);
             follow(next);
-            if (closed) { // meanwhile: whoever closed it has not seen this one
+            if (closed) { // close() ran concurrently and did not see this session
                 next.end();
             }
         });

@@ -26,10 +26,11 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Reads from the cache where it can, and makes keys that are read one's own; writes by way of [GuardedWrite].
+/// Serves reads from the cache where possible, and acquires the keys that it reads. Writes go through [GuardedWrite].
 ///
-/// @param all the members' keys and values; each call may take so long as a call of this
-/// @param limitNanos for a call, all its requests and waiting together; [OperationDeadline#NONE] for none
+/// @param all the uncached KV, whose calls have the same timeout as this one's
+/// @param limitNanos the timeout of an operation, including all its requests and waits; [OperationDeadline#NONE] for
+///     none
 record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
@@ -53,7 +54,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         });
     }
 
-    /// The leasing keys themselves are written without asking anybody.
+    /// Returns whether the key can be cached. Leasing keys cannot, because they are written without revocation.
     private boolean mayBeOwned(Key key) {
         return !key.isEmpty() && !leasingKeys().contains(key);
     }
@@ -62,7 +63,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         return leasing.names().outer(KeyRange.all());
     }
 
-    /// Reads the key and in the same moment makes it ours, if it is nobody's and doesn't go by itself.
+    /// Reads the key and atomically acquires it, unless it has an owner or is attached to a lease.
     private CompletableFuture<GetResponse> acquire(LeasingSession session, Op.Get get) {
         var key = get.keys().key();
         var leasingKey = leasing.names().outer(key);
@@ -76,7 +77,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
             if (isFinal(failure)) {
                 reading.fail(failure);
             } else {
-                // Whoever may not write leasing keys, or has lost a connection, can still read.
+                // A plain read may still succeed, after a connection loss or without permission to write leasing keys.
                 reading.then(asked(limit.in(all), session, get), reading::succeed);
             }
         });
@@ -108,7 +109,8 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         return withHeader(answer.get(0), answer);
     }
 
-    /// Ours, but of a request whose answer was lost, or of a write that nobody knows the outcome of.
+    /// Returns whether a leasing key belongs to this session but not to a cached key. A lost response or a write
+    /// with an unknown outcome leaves such a key.
     private static boolean isLeftOver(LeasingSession session, Key key, KeyValue leasingKey) {
         return leasingKey.lease() == session.leaseId() && !session.cache().has(key, leasingKey.createRevision());
     }

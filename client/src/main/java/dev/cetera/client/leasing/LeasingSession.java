@@ -49,7 +49,8 @@ final class LeasingSession {
         this.cache = new LeaseCache(option.mostKeys(), lease::isAlive, System::nanoTime);
     }
 
-    /// Done when a member has taken the watch: of what is owned after that, every revocation will be seen.
+    /// Starts a session. The future completes when a member has created the watch, so that no later revocation is
+    /// missed.
     static CompletableFuture<LeasingSession> begin(Client client, Namespace names, LeasingOption option) {
         return client.lease().within(option.ttl()).async().grant(option.ttl()).thenCompose(granted -> {
             var session = new LeasingSession(client, names, option, granted);
@@ -57,7 +58,7 @@ final class LeasingSession {
             var watched = session.watch();
             client.later(
                     () -> {
-                        if (!client.isClosed()) { // which the watch tells by itself
+                        if (!client.isClosed()) { // otherwise the watch itself fails
                             watched.completeExceptionally(DeadlineException.of(Fate.UNKNOWN));
                         }
                     },
@@ -73,11 +74,11 @@ final class LeasingSession {
 
     private CompletableFuture<Header> watch() {
         var option = WatchOption.DEFAULTS.requiringLeader();
-        // Others wait until a key is given up, and mustn't wait for this application's executor.
+        // Other clients wait for the release of a key, so it must not depend on the application's executor.
         var begun = client.watch().listen(names.outer(KeyRange.all()), option, new RevocationListener(), Runnable::run);
         watching = begun;
         if (ended.get()) {
-            begun.close(); // the lease was lost meanwhile
+            begun.close(); // the session ended concurrently
         }
         return begun.created();
     }
@@ -90,12 +91,12 @@ final class LeasingSession {
         return lease.leaseId();
     }
 
-    /// Done when nothing is owned any more.
+    /// Returns a future that completes when the session has ended and owns no keys.
     CompletableFuture<@Nullable Void> over() {
         return over;
     }
 
-    /// Forgets all and gives up the lease, and with it all leasing keys.
+    /// Clears the cache and revokes the lease, which deletes all leasing keys.
     void end() {
         if (!ended.compareAndSet(false, true)) {
             return;
@@ -114,20 +115,19 @@ final class LeasingSession {
         over.complete(null);
     }
 
-    /// Done when after the end the leasing keys are gone too, or nobody can say.
+    /// Returns a future that completes when the revocation of the lease has succeeded or failed.
     CompletableFuture<@Nullable Void> gone() {
         return gone;
     }
 
-    /// The operation that makes a key ours, if there is no leasing key yet.
+    /// Returns the put that acquires a key. The caller must check that no leasing key exists.
     Op.Put claim(Key key) {
         return Op.put(names.outer(key), Value.EMPTY, PutOption.DEFAULTS.withLease(lease.leaseId()));
     }
 
-    /// Deletes a leasing key of ours after the key was forgotten. Goes on until that is done, or the lease is
-    /// gone and the leasing key with it.
+    /// Deletes the leasing key of an evicted key. Retries until it succeeds or the session ends.
     ///
-    /// @param since its create revision
+    /// @param since the create revision of the leasing key
     CompletableFuture<@Nullable Void> released(Key key, long since) {
         var done = new CompletableFuture<@Nullable Void>();
         var leasingKey = names.outer(key);
@@ -150,7 +150,7 @@ final class LeasingSession {
             } else if (failure instanceof EtcdException why && why.mayPass()) {
                 client.later(() -> release(txn, done), PAUSE);
             } else {
-                end(); // so that the leasing key goes with the lease
+                end(); // revoking the lease deletes the leasing key
                 done.complete(null);
             }
         });
@@ -176,7 +176,7 @@ final class LeasingSession {
             }
         }
 
-        /// What came after the last event nobody knows.
+        /// Ends the session, because revocations may now be missed.
         @Override
         public void onEnd(EtcdException why) {
             end();

@@ -19,9 +19,9 @@ record OperationDeadline(long beganNanos, long nanos) {
         return nanos == NONE ? NONE : nanos - (System.nanoTime() - beganNanos);
     }
 
-    /// What makes a request in the time that is left.
+    /// Returns a view of `all` whose timeout is the remaining time.
     ///
-    /// @throws DeadlineException if none is
+    /// @throws DeadlineException if the deadline has expired
     AsyncKV in(AsyncKV all) {
         long left = leftNanos();
         if (left <= 0) {

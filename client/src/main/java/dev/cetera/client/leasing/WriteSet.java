@@ -34,7 +34,7 @@ record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
         return keys.isEmpty() && ranges.isEmpty();
     }
 
-    /// Whether some key of `others` is in it.
+    /// Returns whether this set overlaps `others`.
     boolean meets(KeyRange others) {
         return keys.stream().anyMatch(others::contains)
                 || ranges.stream().anyMatch(range -> beginsBeforeEnd(range, others) && beginsBeforeEnd(others, range));

@@ -24,7 +24,7 @@ public final class Mirror {
 
     /// Creates a mirror at the current revision.
     public static Mirror of(Client client, KeyRange keys) {
-        // Of a key that whoever may read the range may read.
+        // Reads the range's first key, which needs no permission beyond the range.
         var now = client.kv().get(KeyRange.of(keys.key()), GetOption.DEFAULTS.withCountOnly());
         return at(client, keys, now.header().revision());
     }

@@ -71,7 +71,7 @@ public final class Namespace {
         if (keys.isSingle()) {
             return KeyRange.of(outer(keys.key()));
         }
-        // A range of everything begins at the single byte 0; here at the prefix itself.
+        // The range of all keys starts at the byte 0, which corresponds to the prefix itself.
         var first = keys.equals(KeyRange.all()) ? prefix : outer(keys.key());
         return KeyRange.between(first, keys.isOpen() ? prefix.prefixEnd() : outer(keys.end()));
     }

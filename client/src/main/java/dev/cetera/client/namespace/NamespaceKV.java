@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Renames on the way out and on the way back.
+/// Adds the namespace's prefix to the keys of requests, and removes it from those of responses.
 record NamespaceKV(AsyncKV all, Namespace names) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
@@ -56,7 +56,7 @@ record NamespaceKV(AsyncKV all, Namespace names) implements AsyncKV {
         return new NamespaceKV(all.within(timeout), names);
     }
 
-    /// The empty key is refused, as it is without a namespace.
+    /// Adds the prefix, except to the empty key, so that the member rejects that as it does without a namespace.
     private KeyRange outer(KeyRange keys) {
         return keys.isSingle() && keys.key().isEmpty() ? keys : names.outer(keys);
     }

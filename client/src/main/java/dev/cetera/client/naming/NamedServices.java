@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// var channel = ManagedChannelBuilder.forTarget("etcd:///greeter").defaultLoadBalancingPolicy("round_robin").build();
 /// ```
 public final class NamedServices extends NameResolverProvider {
-    /// Below that of DNS, which targets without a scheme are meant for.
+    /// Lower than the priority of gRPC's DNS resolver, which must keep the targets without a scheme.
     private static final int PRIORITY = 4;
 
     private final Client client;

@@ -42,7 +42,7 @@ public final class Naming {
         return Key.of(service).plus("/");
     }
 
-    /// As a string of JSON.
+    /// Returns the text as a JSON string literal.
     static String quoted(String text) {
         var all = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {

@@ -35,14 +35,16 @@ final class ServiceNameResolver extends NameResolver {
     @GuardedBy("lock")
     private boolean opening;
 
-    /// Whether hosts are to be looked up again, and that has not begun.
+    /// Whether a refresh of the host addresses is scheduled and has not started.
     @GuardedBy("lock")
     private boolean asked;
 
     @GuardedBy("lock")
     private boolean shut;
 
-    /// @param mayWait runs what waits for members, or for addresses of hosts
+    /// Creates a resolver that has not started.
+    ///
+    /// @param mayWait runs the blocking calls to members and to DNS
     ServiceNameResolver(Client client, String service, Executor mayWait) {
         this.client = client;
         this.service = service;
@@ -65,7 +67,7 @@ final class ServiceNameResolver extends NameResolver {
         refresh();
     }
 
-    /// Also when a connection fails: its host may have moved, or have an address only now.
+    /// Resolves again. gRPC also calls this when a connection fails, since a host's address may have changed.
     @Override
     public void refresh() {
         boolean known;
@@ -111,7 +113,8 @@ final class ServiceNameResolver extends NameResolver {
         }
     }
 
-    /// In turn, too: behind an older list gRPC would not ask again.
+    /// Reports the end of the view. Serialized with address updates, because gRPC would not retry if an older list
+    /// followed the error.
     private void ended(EtcdException why) {
         telling.lock();
         try {
@@ -147,8 +150,8 @@ final class ServiceNameResolver extends NameResolver {
         }
     }
 
-    /// In turn, so that an older list can't come after a newer one. Hosts are looked up outside of `lock`, for
-    /// which the channel waits: that may take long.
+    /// Publishes the current addresses. Updates are serialized, so that an older list never follows a newer one.
+    /// The slow DNS lookups run outside `lock`, which the channel needs.
     private void tell() {
         telling.lock();
         try {

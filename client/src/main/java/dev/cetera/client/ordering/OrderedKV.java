@@ -66,7 +66,9 @@ public final class OrderedKV implements AsyncKV {
                         && txn.failure().stream().allMatch(OrderedKV::onlyReads));
     }
 
-    /// @param least what was seen before the request began, which it must not fall behind
+    /// Runs a request until its response is recent enough.
+    ///
+    /// @param least the highest revision seen before the request began; the response must not be older
     private <T extends OpResponse> CompletableFuture<T> ordered(Supplier<CompletableFuture<T>> request, long least) {
         var result = new ChainedFuture<T>();
         attempt(1, request, least, result);
@@ -83,7 +85,7 @@ public final class OrderedKV implements AsyncKV {
             } else if (number >= MAX_ATTEMPTS) {
                 result.fail(new ClientException(ClientException.Reason.NO_GREATER_REVISION));
             } else {
-                // Not done by the timer's own thread, which all of the JVM shares: what comes next must not hold it up.
+                // The retry runs in the common pool, so that it cannot block the JVM's shared timer thread.
                 var later = CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
                 result.then(
                         CompletableFuture.runAsync(() -> {}, later),

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// Caches the auth token of a client that has credentials. Concurrent callers share one `Authenticate` request. A
 /// cluster with authentication disabled issues no token and needs none. Guarded by its lock.
 final class AuthTokenCache {
-    /// Stands for "no token is needed".
+    /// The token of a cluster that needs none.
     static final String NONE = "";
 
     private final Supplier<CompletableFuture<String>> login;
@@ -29,7 +29,7 @@ final class AuthTokenCache {
         this.executor = executor;
     }
 
-    /// The token in use, or a new one if there is none or it is `refused`.
+    /// Returns the cached token, or authenticates if there is none or it equals `refused`.
     CompletableFuture<String> current(@Nullable String refused) {
         CompletableFuture<String> result;
         lock.lock();
@@ -37,7 +37,7 @@ final class AuthTokenCache {
             if (token != null && !token.equals(refused)) {
                 return CompletableFuture.completedFuture(token);
             }
-            token = null; // nobody else needs to be refused for it
+            token = null; // other calls must not use the rejected token
             if (underWay != null) {
                 return apart(underWay);
             }
@@ -63,13 +63,13 @@ final class AuthTokenCache {
         return apart(result);
     }
 
-    /// The same for one of those who wait: what he does then holds up no other.
+    /// Returns a future for one waiter that completes on its own task, so that its dependents delay no other waiter.
     private CompletableFuture<String> apart(CompletableFuture<String> shared) {
         return shared.whenCompleteAsync((fresh, failure) -> {}, executor);
     }
 
-    /// Whether a refusal says no more than that the token isn't good, so that nothing was done and a new token
-    /// may help.
+    /// Returns whether an error concerns only the token. The request then had no effect, and may succeed with a new
+    /// token.
     static boolean isStale(String text) {
         return text.equals(Refusal.INVALID_TOKEN.text())
                 || text.equals(Refusal.RAW_INVALID_TOKEN.text())

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Takes turns over the endpoints that are connected. Shared: the list is replaced as a whole.
+/// Selects connected endpoints round-robin. Thread-safe: the endpoint list is replaced atomically.
 final class Balancer {
     private final Function<EndpointAddress, Endpoint> maker;
     private final Executor executor;
@@ -22,7 +22,7 @@ final class Balancer {
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final ReentrantLock updating = new ReentrantLock();
     private volatile List<Endpoint> endpoints = List.of();
-    /// Those that are no more to be used, while calls on them may still end.
+    /// Removed endpoints whose calls may still be completing.
     private final Set<Endpoint> retired = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;
@@ -36,12 +36,12 @@ final class Balancer {
         return endpoints;
     }
 
-    /// How many endpoints are more than half of them.
+    /// Returns the size of a majority of the endpoints.
     int quorum() {
         return endpoints.size() / 2 + 1;
     }
 
-    /// Endpoints that stay keep their connection. If one can't be made, all is as it was.
+    /// Replaces the endpoints. Those that remain keep their connection. If one cannot be created, nothing changes.
     void update(List<EndpointAddress> addresses) {
         updating.lock();
         try {
@@ -113,7 +113,7 @@ final class Balancer {
                 .anyMatch(endpoint -> endpoint.ready() && endpoint.member().isServing());
     }
 
-    /// Uses this one endpoint for all.
+    /// Makes `only` the sole endpoint.
     void use(Endpoint only) {
         endpoints = List.of(only);
     }
@@ -132,11 +132,10 @@ final class Balancer {
         return endpoints.stream().anyMatch(Endpoint::ready);
     }
 
-    /// Runs `task` once when some endpoint has become connected, or the balancer is closed; soon if `now` says
-    /// that there is nothing to wait for.
+    /// Runs `task` once, when an endpoint connects or the balancer closes. Schedules it immediately if `now` is true.
     void whenReady(Runnable task, BooleanSupplier now) {
         waiting.add(task);
-        // Asked only now, when nothing that happens from here on can be missed.
+        // Checked after the task is queued, so that no wakeup is missed.
         if ((closed || now.getAsBoolean()) && waiting.remove(task)) {
             executor.execute(task);
         }
@@ -146,7 +145,7 @@ final class Balancer {
         waiting.remove(task);
     }
 
-    /// Runs what waits now. What finds no endpoint all the same waits again, for the next time.
+    /// Runs the tasks that are waiting now. A task that queues itself again waits for the next wakeup.
     void wake() {
         for (int left = waiting.size(); left > 0; left--) {
             var task = waiting.poll();

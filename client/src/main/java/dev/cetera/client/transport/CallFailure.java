@@ -4,31 +4,30 @@ import io.grpc.Status;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Why a call ended without its answer.
+/// The reason why a call failed.
 ///
-/// @param origin who ended it
+/// @param origin what ended the call
 /// @param sent whether the request may have reached a member
-/// @param inDoubt whether an attempt before this one may have been carried out: what the member says is about the
-///     last one alone
+/// @param inDoubt whether an earlier attempt may have been applied; the status describes only the last one
 public record CallFailure(Status status, Origin origin, boolean sent, boolean inDoubt) {
-    /// Who ended the call.
+    /// What ended the call.
     public enum Origin {
-        /// The member, or the way to it.
+        /// The member or the connection to it.
         REMOTE,
-        /// The caller's time ran out.
+        /// The caller's deadline expired.
         DEADLINE,
-        /// The caller gave up.
+        /// The caller canceled the call.
         CANCELED,
         /// The client was closed.
         CLOSED,
-        /// A message over one of the limits of this side.
+        /// A message exceeded one of the client's size limits.
         LIMIT
     }
 
-    /// How gRPC's words begin for a stream that ended by a frame of HTTP/2 instead of a status.
+    /// The prefix of gRPC's description of a stream that ended with an HTTP/2 reset instead of a status.
     private static final String CUT_OFF = "RST_STREAM closed stream.";
 
-    /// Of the only attempt that was sent, if it was.
+    /// Creates the failure of a call that has no earlier attempt in doubt.
     public CallFailure(Status status, Origin origin, boolean sent) {
         this(status, origin, sent, false);
     }
@@ -40,7 +39,7 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
     static final Status EVICTED =
             Status.UNAVAILABLE.withDescription("call abandoned: the member is cut off from the cluster's leader");
 
-    /// The same, when it was not the first attempt that was sent.
+    /// Returns a copy that records that an earlier attempt may have been applied.
     CallFailure afterAnother() {
         return new CallFailure(status, origin, sent, true);
     }
@@ -58,7 +57,7 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
         return new CallFailure(Status.CANCELLED.withDescription("context canceled"), Origin.CANCELED, sent);
     }
 
-    /// What the user wants sent along can't be had; the next time it may be.
+    /// Returns the failure for a metadata supplier that threw. It is transient, because the supplier may succeed later.
     static CallFailure withoutMetadata(Throwable why) {
         return new CallFailure(
                 Status.UNAVAILABLE
@@ -68,14 +67,14 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
                 false);
     }
 
-    /// gRPC, or an interceptor on the user's own channel, threw this instead of taking the call.
+    /// Returns the failure for an exception from gRPC, or from an application's interceptor, while the call was
+    /// starting.
     static CallFailure notHandedOver(Throwable why) {
         return new CallFailure(Status.UNKNOWN.withDescription(why.toString()).withCause(why), Origin.REMOTE, true);
     }
 
-    /// The status under its right name: gRPC tells of a connection that was closed while something was written
-    /// to it as of an unknown error, and of a stream that a member cut off, as some do when they end, as if
-    /// this side had given up. A member's own errors come without a cause.
+    /// Maps transport failures to `UNAVAILABLE`. gRPC reports a connection that closes during a write as `UNKNOWN`,
+    /// and a stream that a stopping member resets as `CANCELLED`. A member's own errors have no cause.
     static Status named(Status told) {
         if (told.getCode() == Status.Code.UNKNOWN && told.getCause() instanceof IOException) {
             return Status.UNAVAILABLE.withDescription(told.getDescription()).withCause(told.getCause());
@@ -88,7 +87,7 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
         return told;
     }
 
-    /// Whether the member refused no more than the token, so that another may help.
+    /// Returns whether the member rejected only the token, so that a new one may succeed.
     public boolean isStaleToken() {
         return AuthTokenCache.isStale(text());
     }

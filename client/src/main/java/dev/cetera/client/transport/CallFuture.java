@@ -8,25 +8,25 @@ import java.util.function.BooleanSupplier;
 ///
 /// Futures derived with `thenApply` and similar methods are independent: completing one cancels nothing.
 public abstract class CallFuture<T> extends CompletableFuture<T> {
-    /// Whoever sets it ends the future, and nothing is done for it any more.
+    /// Set by a caller that completes the future early. The call's own result is then ignored.
     private volatile boolean givenUp;
 
-    /// Ends what is under way, if anything is; what that says of its end is not heard.
+    /// Cancels the in-flight work, if any. Its resulting failure is ignored.
     protected abstract void giveUp();
 
-    /// Whether nothing more need be done for it.
+    /// Returns whether the future is complete or being canceled, so that no more work is needed.
     public final boolean isOver() {
         return givenUp || isDone();
     }
 
-    /// Ends it with its answer, unless it is given up.
+    /// Completes the future with the call's result, unless it was canceled.
     public final void succeed(T answer) {
         if (!givenUp) {
             super.complete(answer);
         }
     }
 
-    /// Ends it without an answer, unless it is given up.
+    /// Completes the future with the call's failure, unless it was canceled.
     public final void fail(Throwable why) {
         if (!givenUp) {
             super.completeExceptionally(why);
@@ -54,7 +54,7 @@ public abstract class CallFuture<T> extends CompletableFuture<T> {
             try {
                 giveUp();
             } catch (Throwable e) {
-                // There may be no memory for it. Those who wait must hear of the end all the same.
+                // Canceling can fail for lack of memory. The future must complete anyway.
             }
         }
         return end.getAsBoolean();

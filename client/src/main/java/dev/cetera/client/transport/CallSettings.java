@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What one call, or all calls of a view, ask for beyond the request.
+/// The settings of one call, or of all calls of a view.
 ///
-/// @param timeout null for none
-/// @param metadata goes with the request
-/// @param endpoint the one to ask, as [EndpointAddress#text]; null for any
+/// @param timeout the timeout; null for none
+/// @param metadata the gRPC metadata to send with the request
+/// @param endpoint the only endpoint to use, as [EndpointAddress#text]; null for any
 public record CallSettings(
         @Nullable Duration timeout,
         Map<String, String> metadata,

@@ -10,24 +10,23 @@ import org.jspecify.annotations.Nullable;
 public final class ChainedFuture<T> extends CallFuture<T> {
     private volatile @Nullable CompletableFuture<?> underWay;
 
-    /// What `made` makes of the answer to `request`.
+    /// Returns a future of the mapped response to `request`. Canceling it cancels the request.
     public static <A, T> ChainedFuture<T> of(CompletableFuture<A> request, Function<A, T> made) {
         var pending = new ChainedFuture<T>();
         pending.then(request, answer -> pending.succeed(made.apply(answer)));
         return pending;
     }
 
-    /// Goes on with the answer to a request; without one it fails as the request does.
+    /// Passes the response to `next`. If the request fails, so does this future.
     public <A> void then(CompletableFuture<A> request, Consumer<A> next) {
         then(request, next, this::fail);
     }
 
-    /// Goes on with the answer to a request, or with why there is none. One of the two is run also when this is
-    /// given up.
+    /// Passes the response to `next`, or the failure to `otherwise`. One of them runs even if this future was canceled.
     public <A> void then(CompletableFuture<A> request, Consumer<A> next, Consumer<Throwable> otherwise) {
         underWay = request;
         if (isOver()) {
-            request.cancel(true); // given up when there was nothing to cancel
+            request.cancel(true); // canceled before the request was assigned
         }
         var unused = request.whenComplete((answer, failure) -> {
             try {

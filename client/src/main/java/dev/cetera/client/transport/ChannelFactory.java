@@ -34,15 +34,14 @@ import org.jspecify.annotations.Nullable;
 /// threads and stops them when it closes; they do not delay JVM exit.
 final class ChannelFactory {
     private static final int WINDOW_BYTES = 4 << 20;
-    /// Each takes some of the connections, and is a thread when it has one.
+    /// The maximum number of event loops. Each starts its thread with its first connection.
     private static final int MOST_LOOPS = 4;
 
     private static final long LONGEST_END_SECONDS = 1;
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
-    /// After so long a silence the system asks whether the peer is still there; by itself it would after two
-    /// hours. gRPC waits without limit for the first word on a connection, even of a peer that took it and then
-    /// lost power.
+    /// The idle time before TCP keepalive probes start; the system default is two hours. gRPC waits indefinitely
+    /// for the first bytes of a connection, even if the peer lost power after accepting it.
     private static final int SILENCE_SECONDS = 20;
 
     private static final int BETWEEN_QUESTIONS_SECONDS = 5;
@@ -57,7 +56,7 @@ final class ChannelFactory {
     ChannelFactory(TransportConfig transportConfig) {
         this.transportConfig = transportConfig;
         this.ssl = transportConfig.security() == null ? null : sslContext(transportConfig.security());
-        // Last, as nobody would close them if anything failed after it.
+        // Last, because the event loops would leak if a later step failed.
         this.loops = eventLoops();
     }
 
@@ -113,9 +112,9 @@ final class ChannelFactory {
         return channel;
     }
 
-    /// gRPC doesn't look for hosts whose names are none by the rules for URIs, such as those with an underscore
-    /// that Docker Compose gives.
-    @SuppressWarnings("deprecation") // there is no other way to have a resolver for one channel alone
+    /// Returns a builder for a TCP endpoint. gRPC cannot resolve host names that are invalid in a URI, such as
+    /// Docker Compose's names with an underscore, so those get a custom resolver.
+    @SuppressWarnings("deprecation") // no other API sets a resolver for a single channel
     private NettyChannelBuilder toHost(EndpointAddress endpointAddress) {
         if (URI.create("//" + endpointAddress.authority()).getHost() != null) {
             return NettyChannelBuilder.forAddress(endpointAddress.host(), endpointAddress.port());
@@ -134,8 +133,7 @@ final class ChannelFactory {
                 });
     }
 
-    /// Returns when the threads have ended, unless one of them calls it. They have closed the connections by
-    /// then.
+    /// Stops the event loops, which closes the connections. Waits for that unless it is called on an event loop.
     void close() {
         boolean onLoop = false;
         for (EventExecutor loop : loops) {
@@ -170,7 +168,7 @@ final class ChannelFactory {
         return ssl != null || endpointAddress.secure();
     }
 
-    /// Null for cleartext, which an endpoint whose scheme asks for TLS never gets.
+    /// Returns the endpoint's TLS context, or null for plaintext. An endpoint whose scheme requires TLS always has one.
     private @Nullable SslContext security(EndpointAddress endpointAddress) {
         if (!encrypts(endpointAddress)) {
             return null;

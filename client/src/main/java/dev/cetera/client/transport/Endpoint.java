@@ -22,13 +22,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// One endpoint and its connection, which is kept up: lost, it is made again after 100 ms at first, at last
-/// every 3 s. A peer that hangs closes nothing, so a connection that is silent while calls are open, or after
-/// one that it has not answered, is asked for a sign of life; if none comes, it is given up with all its calls
-/// and made anew. The question is a call of the health service, any answer to which will do, even that there
-/// is no such service: HTTP/2's own ping counts as abuse with etcd if it comes too often.
+/// One endpoint and its connection. A lost connection is reestablished with a backoff from 100 ms to 3 s.
 ///
-/// Guarded by its lock; [#ready], the counters and the calls over a given channel are shared.
+/// A hung peer does not close its connection. A connection is therefore probed when it is silent while calls are open,
+/// or after a call that got no response. If the probe times out, the connection is replaced and its calls fail. The
+/// probe is a health check, because etcd treats frequent HTTP/2 pings as abuse. Any response counts, even
+/// `UNIMPLEMENTED`.
+///
+/// Guarded by its lock, except for the volatile fields, the counters and the concurrent set.
 final class Endpoint {
     private static final long FIRST_RETRY_MILLIS = 100;
     private static final long LAST_RETRY_MILLIS = 3000;
@@ -46,10 +47,10 @@ final class Endpoint {
     private final TransportConfig transportConfig;
     private final Runnable whenReady;
 
-    /// The user's own channel in place of one of ours; it is taken to be up, and never closed.
+    /// An application-supplied channel, or null. It is assumed to be connected, and is never closed.
     private final @Nullable Channel given;
 
-    /// For each call over it, what ends that when this endpoint is closed, as the channel stays open.
+    /// The close actions of the calls on an application-supplied channel, which stays open when this endpoint closes.
     private final Set<Runnable> overGiven = ConcurrentHashMap.newKeySet();
 
     private final CallOptions options;
@@ -68,7 +69,7 @@ final class Endpoint {
     @GuardedBy("lock")
     private long retryMillis = FIRST_RETRY_MILLIS;
 
-    /// Whether a [#retry] is to come.
+    /// Whether a [#retry] is scheduled.
     @GuardedBy("lock")
     private boolean retrying;
 
@@ -76,13 +77,13 @@ final class Endpoint {
     private volatile @Nullable Status connectFailure;
 
     private volatile boolean ready;
-    /// How many connections were given up by this side.
+    /// The number of connections that the client has closed.
     private final AtomicInteger connection = new AtomicInteger();
     private final AtomicInteger openCalls = new AtomicInteger();
     private volatile long heardNanos = System.nanoTime();
 
-    /// Whether a call has begun since the peer was last heard. One that ends unanswered, by its own deadline,
-    /// leaves the question open whether anybody is there.
+    /// Whether a call has started since the last response. It stays set when a call times out, so that the peer is
+    /// still probed.
     private volatile boolean asked;
 
     Endpoint(
@@ -118,7 +119,7 @@ final class Endpoint {
         this.ready = true;
     }
 
-    /// Begins to connect.
+    /// Starts connecting.
     void start() {
         if (given != null) {
             return;
@@ -129,7 +130,7 @@ final class Endpoint {
         }
     }
 
-    /// What calls begin with.
+    /// Returns the base options of calls.
     CallOptions options() {
         return options;
     }
@@ -158,7 +159,7 @@ final class Endpoint {
         return current().newCall(method, callOptions);
     }
 
-    /// Changes when this side gives up a connection, before its calls fail.
+    /// Returns a number that changes when the client closes a connection, before the calls on it fail.
     int connection() {
         return connection.get();
     }
@@ -175,7 +176,9 @@ final class Endpoint {
         }
     }
 
-    /// @param whenClosed ends the call if closing the endpoint doesn't; may be run more than once
+    /// Records the start of a call.
+    ///
+    /// @param whenClosed ends the call if closing the endpoint does not; may run more than once
     void callBegins(Runnable whenClosed) {
         if (given != null) {
             overGiven.add(whenClosed);
@@ -185,7 +188,7 @@ final class Endpoint {
         }
         boolean first = openCalls.getAndIncrement() == 0;
         if (first && !asked) {
-            heardNanos = System.nanoTime(); // a peer that nobody asks is silent
+            heardNanos = System.nanoTime(); // silence without calls does not count
         }
         asked = true;
     }
@@ -200,7 +203,7 @@ final class Endpoint {
         heardNanos = System.nanoTime();
     }
 
-    /// No new calls; those that are under way have some time to end before they are cut off.
+    /// Stops accepting calls, and closes the connection after a grace period for those in flight.
     void retire(Runnable whenGone) {
         @Nullable ManagedChannel last;
         lock.lock();
@@ -239,8 +242,8 @@ final class Endpoint {
         overGiven.forEach(transportConfig.executor()::execute);
     }
 
-    /// Takes up the channel's state, now and whenever it changes.
-    @SuppressWarnings("ReferenceEquality") // this very channel, not one like it
+    /// Applies the channel's connectivity state, now and on every change.
+    @SuppressWarnings("ReferenceEquality") // compares channel identity
     private void follow(ManagedChannel current) {
         boolean becameReady;
         boolean failed;
@@ -290,8 +293,8 @@ final class Endpoint {
         later(this::retry, TimeUnit.MILLISECONDS.toNanos(wait));
     }
 
-    /// Goes on until there is a connection: a channel tells of an outage only when it begins, however often it
-    /// tries in vain, and its own pauses grow to two minutes.
+    /// Reconnects, and repeats until the channel is ready. A channel reports only the start of an outage, and its
+    /// own backoff grows to two minutes.
     private void retry() {
         @Nullable ManagedChannel lost = null;
         lock.lock();
@@ -314,7 +317,7 @@ final class Endpoint {
         try {
             var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
         } catch (java.util.concurrent.RejectedExecutionException e) {
-            ready = false; // the client is closed, nobody waits for this any more
+            ready = false; // the client is closed
         }
     }
 
@@ -373,8 +376,8 @@ final class Endpoint {
         }
     }
 
-    /// Gives up a connection that hangs: its calls fail as when it is cut.
-    @SuppressWarnings("ReferenceEquality") // this very channel, not one like it
+    /// Replaces a hung connection. Its calls fail as after a connection loss.
+    @SuppressWarnings("ReferenceEquality") // compares channel identity
     private void restart(ManagedChannel hung) {
         @Nullable ManagedChannel fresh = null;
         lock.lock();

@@ -34,7 +34,8 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return List.copyOf(all);
     }
 
-    /// Understands `host`, `host:port`, `http://`, `https://`, `unix://`, `unixs://` and gRPC's `dns:///host:port`.
+    /// Parses `host`, `host:port`, URLs with the schemes `http`, `https`, `unix` and `unixs`, and gRPC's
+    /// `dns:///host:port`.
     public static EndpointAddress parse(String text) {
         var rest = text.strip();
         var scheme = "";
@@ -95,7 +96,8 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return new EndpointAddress(text, secure, host, port);
     }
 
-    /// Whether its scheme asks for cleartext, which only `http` does: no scheme, `unix` or `dns` leaves it open.
+    /// Returns whether the scheme requires plaintext. Only `http` does; `unix`, `dns` and no scheme leave the
+    /// choice open.
     public boolean cleartext() {
         return text.strip().toLowerCase(Locale.ROOT).startsWith("http://");
     }
@@ -104,7 +106,7 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return port < 0;
     }
 
-    /// What the member's certificate must be good for, and what it reads as the authority of requests.
+    /// Returns the authority of requests, against which the member's certificate is verified.
     public String authority() {
         if (isSocketFile()) {
             return "localhost";

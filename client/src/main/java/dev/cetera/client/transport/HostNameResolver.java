@@ -18,7 +18,9 @@ final class HostNameResolver extends NameResolver {
     private final Executor mayWait;
     private volatile @Nullable Listener2 listener;
 
-    /// @param mayWait runs what waits for an answer
+    /// Creates a resolver that has not started.
+    ///
+    /// @param mayWait runs the blocking DNS lookups
     HostNameResolver(EndpointAddress endpointAddress, Executor mayWait) {
         this.endpointAddress = endpointAddress;
         this.mayWait = mayWait;

@@ -17,7 +17,7 @@ final class MessageSizeErrors {
                 false);
     }
 
-    /// The status as a failure; what gRPC says of an answer that is too large is put into Go's words.
+    /// Converts a status to a failure. gRPC's error for an oversized response gets the text of etcd's Go client.
     static CallFailure received(Status status, boolean sent) {
         if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED && status.getDescription() != null) {
             var match = TOO_LARGE.matcher(status.getDescription());

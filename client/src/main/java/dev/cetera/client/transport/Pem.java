@@ -17,8 +17,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// PEM files. Keys come in three wrappings: PKCS#8 says its algorithm itself; PKCS#1 (RSA) and SEC1 (elliptic
-/// curves) are put into a PKCS#8 wrapping here, because Java reads no other.
+/// Reads certificates and private keys from PEM files. Java parses only PKCS#8 keys, so PKCS#1 (RSA) and SEC1 (elliptic
+/// curve) keys are wrapped in PKCS#8 first.
 final class Pem {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----", Pattern.DOTALL);
@@ -67,7 +67,7 @@ final class Pem {
                 }
                 case "ENCRYPTED PRIVATE KEY" ->
                     throw new GeneralSecurityException("the private key in " + file + " is encrypted");
-                default -> {} // parameters of a curve, a certificate beside its key
+                default -> {} // other blocks, such as curve parameters or a certificate
             }
         }
         throw new GeneralSecurityException("no private key in " + file);
@@ -83,13 +83,13 @@ final class Pem {
             try {
                 return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(der));
             } catch (GeneralSecurityException e) {
-                last = e; // of another algorithm
+                last = e; // try the next algorithm
             }
         }
         throw new GeneralSecurityException("unsupported private key algorithm", last);
     }
 
-    /// The curve's name out of a SEC1 key: what stands in the field with tag 0.
+    /// Returns the curve's OID, which is the field with tag 0 of a SEC1 key.
     private static byte[] curve(byte[] sec1) throws GeneralSecurityException {
         int at = headerLength(sec1, 0);
         while (at + 1 < sec1.length) {

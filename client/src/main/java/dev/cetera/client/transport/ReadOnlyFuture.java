@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /// A future for a one-time notification, which its consumers cannot complete or cancel. All consumers share one
 /// instance, because a copy for each would stay in memory until completion. Only [#give] completes it.
 public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
-    /// Tells them; only the first time counts.
+    /// Completes the future. Later calls have no effect.
     public void give(T news) {
         super.complete(news);
     }
@@ -26,13 +26,13 @@ public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
         return false;
     }
 
-    /// Ends what it returns.
+    /// Applies the timeout to a copy, and returns the copy.
     @Override
     public CompletableFuture<T> orTimeout(long time, TimeUnit unit) {
         return copy().orTimeout(time, unit);
     }
 
-    /// Ends what it returns.
+    /// Applies the timeout to a copy, and returns the copy.
     @Override
     public CompletableFuture<T> completeOnTimeout(T value, long time, TimeUnit unit) {
         return copy().completeOnTimeout(value, time, unit);

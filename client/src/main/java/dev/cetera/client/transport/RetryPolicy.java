@@ -2,8 +2,8 @@ package dev.cetera.client.transport;
 
 /// Determines when a failed request may be retried.
 public enum RetryPolicy {
-    /// Whenever the member or the way to it was not available: doing it twice is as good as once.
+    /// The request is idempotent, and is retried whenever the member or the connection was unavailable.
     ALWAYS,
-    /// Only if it surely has not left this process: it might be done twice.
+    /// The request is not idempotent, and is retried only if no member can have executed it.
     IF_NOT_SENT
 }

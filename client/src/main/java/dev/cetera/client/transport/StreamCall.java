@@ -20,14 +20,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The listener is called by one thread at a time, in order. Responses arrive only as far as [#request] allows.
 public final class StreamCall<Q, A> {
-    /// What becomes of a stream.
+    /// Receives the events of a stream.
     public interface Listener<Q, A> {
-        /// It goes to `endpoint`; from now on it takes messages.
+        /// Called once, when the stream has opened on its first endpoint and accepts requests.
         void opened(StreamCall<Q, A> stream, String endpoint);
 
         void message(StreamCall<Q, A> stream, A message);
 
-        /// The last thing of a stream, also of one that never opened; `null` if the member ended it in peace.
+        /// The last callback, also for a stream that never opened. `failure` is null if the member ended the
+        /// stream normally.
         void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure);
     }
 
@@ -40,7 +41,7 @@ public final class StreamCall<Q, A> {
     private final Listener<Q, A> listener;
     private final @Nullable Endpoint avoided;
     private final AtomicBoolean finished = new AtomicBoolean();
-    /// Nothing is sent by a call that is canceled.
+    /// Serializes sending with cancellation, so that nothing is sent on a canceled call.
     private final ReentrantLock sending = new ReentrantLock();
 
     private final Runnable next = this::open;
@@ -86,7 +87,7 @@ public final class StreamCall<Q, A> {
         transport.executor().execute(next);
     }
 
-    /// Only after it has opened.
+    /// Sends a request. The stream must have opened.
     public void send(Q message) {
         sending.lock();
         try {
@@ -104,7 +105,7 @@ public final class StreamCall<Q, A> {
         }
     }
 
-    /// No more messages from this side.
+    /// Signals that no more requests follow.
     public void halfClose() {
         sending.lock();
         try {
@@ -118,7 +119,7 @@ public final class StreamCall<Q, A> {
         }
     }
 
-    /// Room for so many more answers.
+    /// Allows `count` more responses to be delivered.
     public void request(int count) {
         @Nullable ClientCall<Q, A> running;
         sending.lock();
@@ -135,7 +136,7 @@ public final class StreamCall<Q, A> {
         }
     }
 
-    /// Ends it; the listener hears of it.
+    /// Cancels the stream. The listener receives `closed`.
     public void cancel() {
         end(CallFailure.canceled(true));
     }
@@ -204,7 +205,7 @@ public final class StreamCall<Q, A> {
         Metadata headers;
         try {
             headers = transport.headers(settings, token);
-        } catch (Throwable e) { // a user's code, which may be in a language that declares nothing
+        } catch (Throwable e) { // application code, which may throw undeclared checked exceptions
             finish(CallFailure.withoutMetadata(e));
             return;
         }

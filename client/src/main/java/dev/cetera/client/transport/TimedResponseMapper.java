@@ -3,8 +3,8 @@ package dev.cetera.client.transport;
 /// Maps a response to a result that depends on when the request was sent.
 @FunctionalInterface
 public interface TimedResponseMapper<A, R> {
-    /// The result, once there is an answer.
+    /// Returns the result for a response.
     ///
-    /// @param sentNanos [System#nanoTime] before the attempt left that was answered
+    /// @param sentNanos [System#nanoTime] before the successful attempt was sent
     R of(A answer, long sentNanos);
 }

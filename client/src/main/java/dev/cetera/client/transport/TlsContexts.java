@@ -36,17 +36,18 @@ public final class TlsContexts {
 
     private TlsContexts() {}
 
-    /// A context whose files are read again when they change.
+    /// Returns a context that reloads its files when they change.
     ///
-    /// @param authorities null for those that Java trusts
-    /// @param certificate null for none, together with its key
-    /// @throws IllegalArgumentException if the files can't be used
+    /// @param authorities the trusted CAs; null for the JVM's
+    /// @param certificate the client certificate; null for none, in which case `key` is ignored
+    /// @throws IllegalArgumentException if the files cannot be loaded
     public static SSLContext context(
             @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key, Checks checks) {
         return context(authorities, certificate, key, checks, "");
     }
 
-    /// As above, for HTTP clients that cannot choose the name to verify.
+    /// Returns a reloading context with a fixed server name, for HTTP clients that cannot choose the name to
+    /// verify.
     ///
     /// @param serverName the name that servers' certificates must have; empty for each server's host
     public static SSLContext context(
@@ -74,13 +75,13 @@ public final class TlsContexts {
         }
     }
 
-    /// What is asked of a member's certificate.
+    /// Whether members' certificates are verified.
     public enum Checks {
         ALL,
         NONE
     }
 
-    /// @param authorities null for those that Java trusts
+    /// Returns a verifier for the CAs in a file, or for the JVM's if `authorities` is null.
     private static CertificateVerifier trusting(@Nullable Path authorities)
             throws IOException, GeneralSecurityException {
         return authorities == null
@@ -90,7 +91,8 @@ public final class TlsContexts {
 
     private record Identity(X509Certificate[] chain, PrivateKey key) {}
 
-    /// A key that belongs to another certificate would only show in handshakes that fail, without a reason.
+    /// Checks that the key belongs to the certificate. A mismatch would otherwise cause handshake failures without
+    /// a clear reason.
     private static Identity identity(List<X509Certificate> chain, PrivateKey key) throws GeneralSecurityException {
         if (!matches(key, chain.get(0).getPublicKey())) {
             throw new InvalidKeyException("private key does not match public key");
@@ -111,7 +113,7 @@ public final class TlsContexts {
             signature.update(PROBE);
             return signature.verify(signed);
         } catch (InvalidKeyException | SignatureException e) {
-            return false; // not even of the same kind
+            return false; // the keys have different algorithms
         }
     }
 

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// All connections of one client. Shared: every method may be called by any thread, and none waits.
+/// All connections of one client. Thread-safe; only [#close] blocks.
 public final class Transport {
     private final TransportConfig transportConfig;
     private final ScheduledThreadPoolExecutor timer;
@@ -34,11 +34,11 @@ public final class Transport {
     private final Balancer balancer;
     private final LeaderMonitor monitor;
     private final AuthTokenCache tokens;
-    /// Endpoints that were asked for by name and get no other calls.
+    /// Endpoints outside the balancer, used only by calls that name them.
     private final ConcurrentHashMap<String, Endpoint> others = new ConcurrentHashMap<>();
-    /// Those over channels of the user's own; they use this one's timer, and end with it.
+    /// The transports over application-supplied channels. They share this one's timer and close with it.
     private final Queue<Transport> overOthers = new ConcurrentLinkedQueue<>();
-    /// What goes on after a pause, or only when the client is closed, with which the timer ends.
+    /// Delayed tasks and close hooks. Closing the client stops the timer and runs them all.
     private final Set<Runnable> pausing = ConcurrentHashMap.newKeySet();
 
     public Transport(TransportConfig transportConfig) {
@@ -46,7 +46,7 @@ public final class Transport {
         try {
             balancer.update(transportConfig.endpoints());
         } catch (Throwable e) {
-            close(); // as nobody else can
+            close(); // the caller never receives this instance
             throw e;
         }
     }
@@ -70,7 +70,7 @@ public final class Transport {
         return timer;
     }
 
-    /// The same settings and limits for calls over a channel of the user's own, which closing leaves open.
+    /// Returns a transport with the same settings over an application-supplied channel, which it never closes.
     public Transport over(Channel channel, CallOptions options) {
         var other = new Transport(transportConfig, timer);
         other.balancer.use(new Endpoint(
@@ -104,7 +104,7 @@ public final class Transport {
         balancer.wake();
     }
 
-    /// Sends one request. The future fails with what `words` makes of the failure.
+    /// Makes a unary call. `answer` maps the response to the result, and `words` maps a failure to an exception.
     public <Q, A, R> CompletableFuture<R> call(
             MethodDescriptor<Q, A> method,
             Q request,
@@ -115,7 +115,7 @@ public final class Transport {
         return timed(method, request, retryPolicy, call, (message, sentNanos) -> answer.apply(message), words);
     }
 
-    /// The same for a result that depends on when the request left.
+    /// Makes a unary call whose result depends on when the request was sent.
     public <Q, A, R> CompletableFuture<R> timed(
             MethodDescriptor<Q, A> method,
             Q request,
@@ -133,7 +133,7 @@ public final class Transport {
         return reply;
     }
 
-    /// Opens a stream, on another endpoint than that of `failed` if one is connected.
+    /// Opens a stream, preferably on a different endpoint than that of `failed`.
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method,
             CallSettings call,
@@ -144,7 +144,7 @@ public final class Transport {
         return stream;
     }
 
-    /// Done as soon as some endpoint is connected.
+    /// Returns a future that completes when any endpoint is connected.
     public CompletableFuture<@Nullable Void> connected(Function<CallFailure, RuntimeException> words) {
         var result = new CompletableFuture<@Nullable Void>();
         balancer.whenReady(
@@ -189,14 +189,14 @@ public final class Transport {
         return CallFailure.deadline(sent, new UnreachableException(reasons, causes));
     }
 
-    /// Logs in, if there is a login: done with the token, or with nothing if the cluster has no users.
+    /// Authenticates if credentials are configured. The future has the token, which is empty if none is needed.
     public CompletableFuture<String> authenticated() {
         return transportConfig.login() == null
                 ? CompletableFuture.completedFuture(AuthTokenCache.NONE)
                 : tokens.current(null);
     }
 
-    /// What made a future of [#authenticated] fail; null if it was something else.
+    /// Returns the call failure behind a failed future of [#authenticated], or null if it had another cause.
     public static @Nullable CallFailure failureOf(Throwable thrown) {
         for (Throwable each = thrown; each != null; each = each.getCause()) {
             if (each instanceof LoginException login) {
@@ -222,8 +222,8 @@ public final class Transport {
         monitor.activate();
     }
 
-    /// Runs `task` later, not on the timer's own thread: what it sets off may be the user's; null if the
-    /// client is closed.
+    /// Runs `task` on the executor after a delay, so that application code never blocks the timer. Returns null if
+    /// the client is closed.
     public @Nullable ScheduledFuture<?> schedule(Runnable task, long nanos) {
         try {
             return timer.schedule(() -> transportConfig.executor().execute(task), nanos, TimeUnit.NANOSECONDS);
@@ -232,14 +232,14 @@ public final class Transport {
         }
     }
 
-    /// Runs `task` again and again, each time after a pause and not on the timer's own thread, until the result is
-    /// canceled; null if the client is closed. A time for which there is no thread or no memory is left out.
+    /// Runs `task` on the executor periodically, until the result is canceled. A run is skipped if no thread or
+    /// memory is available. Returns null if the client is closed.
     public @Nullable ScheduledFuture<?> every(Runnable task, long nanos) {
         Runnable once = () -> {
             try {
                 transportConfig.executor().execute(task);
             } catch (Throwable e) {
-                // It would be the last time if it went further.
+                // An exception would cancel all later runs.
             }
         };
         try {
@@ -257,11 +257,10 @@ public final class Transport {
         }
     }
 
-    /// Runs `task` once, after a pause or as soon as the client is closed: whoever waits for what comes of it must
-    /// hear of that.
+    /// Runs `task` once, after a delay or as soon as the client is closed, so that callers who depend on it never hang.
     public void afterPause(Runnable task, long nanos) {
         pausing.add(task);
-        // Whether it is closed is asked only now, when nothing that happens from here on can be missed.
+        // Checked after the task is registered, so that a concurrent close is not missed.
         if (schedule(() -> goOn(task), nanos) == null || closed()) {
             goOn(task);
         }
@@ -281,14 +280,14 @@ public final class Transport {
         return transportConfig.login() != null;
     }
 
-    /// The token that is in use is not good any more.
+    /// Discards the current token and authenticates again.
     public void renewToken() {
         if (transportConfig.login() != null) {
             var unused = tokens.current(null).thenCompose(tokens::current);
         }
     }
 
-    /// A token that a member refused is not used again.
+    /// Discards a token that a member has rejected, unless it has been replaced already.
     void refuse(String token) {
         if (transportConfig.login() != null) {
             var unused = tokens.current(token);
@@ -359,8 +358,8 @@ public final class Transport {
         headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     }
 
-    /// Outside of the context in which somebody needs the token first: gRPC would end the login with his deadline,
-    /// and with it the calls of all others who wait for it.
+    /// Authenticates in the root context. In the first caller's context, that caller's deadline would fail all
+    /// calls that wait for the token.
     private CompletableFuture<String> loginForAll() {
         var his = Context.ROOT.attach();
         try {
@@ -396,7 +395,7 @@ public final class Transport {
                 });
     }
 
-    /// Carries why a login failed to those who wait for its token.
+    /// Carries the failure of a login to the calls that wait for its token.
     private static final class LoginException extends RuntimeException {
         private static final long serialVersionUID = 1;
         private final transient CallFailure failure;

@@ -32,29 +32,29 @@ public record TransportConfig(
         Supplier<Map<String, String>> metadata,
         Observer observer) {
 
-    /// Which endpoints have `security`.
+    /// The endpoints that `security` applies to.
     public enum Scope {
         ALL,
-        /// Those whose scheme is `http` have cleartext.
+        /// Endpoints with the scheme `http` use plaintext.
         ALL_BUT_HTTP
     }
 
-    /// Who logs in.
+    /// The credentials of an etcd user.
     public record Login(String user, String password) {}
 
-    /// Which connections are asked for signs of life.
+    /// Which connections get keepalive probes.
     public enum Probing {
         NONE,
         WITH_OPEN_CALLS,
         ALL
     }
 
-    /// Is told of every call that ended; must return at once.
+    /// A callback for completed unary calls. It must not block.
     public interface Observer {
-        /// A call has ended.
+        /// Called when a call has completed.
         ///
-        /// @param code gRPC's name of the outcome
-        /// @param attempts 0 if none got as far as an endpoint
+        /// @param code the name of the gRPC status code
+        /// @param attempts how many times the request was sent; 0 if it never was
         void ended(String method, String endpoint, String code, long nanos, int attempts);
     }
 }

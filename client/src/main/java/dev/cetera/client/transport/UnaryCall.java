@@ -15,16 +15,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// One request and its attempts. An attempt goes to the next endpoint that is connected, or waits for one.
-/// What failed is sent again as [RetryPolicy] allows, at most [#MAX_ATTEMPTS] times, with a pause after each round
-/// of a quorum of endpoints. A request whose headers never left is known by a tracer: then even a write may go
-/// again.
+/// One unary request and its attempts. An attempt goes to the next connected endpoint, or waits for one. A failed
+/// attempt is retried as [RetryPolicy] allows, up to [#MAX_ATTEMPTS] attempts, with a pause each time a majority of the
+/// endpoints has been tried. A stream tracer detects an attempt whose headers were never written, after which even a
+/// write is retried.
 ///
 /// With a choice of members, an attempt requires a leader, so that a member without one rejects it at admission and it
 /// can go to another. When no member has a leader, the request is sent without that requirement.
 ///
-/// Attempts follow one another, so their fields are confined to the attempt under way; `finished` decides
-/// between its end, the deadline, the caller who gives up, and the end of the client.
+/// Attempts are sequential, so their fields are confined to the current attempt. `finished` resolves the race between
+/// completion, the deadline, cancellation and the closing of the client.
 final class UnaryCall<Q, A> {
     static final int MAX_ATTEMPTS = 100;
     private static final int MAX_LOGINS = 3;
@@ -40,27 +40,27 @@ final class UnaryCall<Q, A> {
     private final AtomicBoolean finished = new AtomicBoolean();
     private final Runnable next = this::attempt;
 
-    /// The attempt under way; null once it has ended. Then it must not be canceled: when the client is closed, the
-    /// thread of its connection takes no more orders.
+    /// The current attempt, or null. An attempt that has ended must not be canceled, because the event loop of a
+    /// closed client rejects tasks.
     private volatile @Nullable ClientCall<Q, A> call;
 
     private volatile @Nullable ScheduledFuture<?> deadline;
     private volatile @Nullable Endpoint endpoint;
-    /// Whether any attempt that has ended may have been sent.
+    /// Whether any completed attempt may have been sent.
     private boolean everSent;
-    /// Whether one of them has gone without a word from the member, and another has followed.
+    /// Whether an attempt with an unknown outcome has been followed by another.
     private boolean inDoubt;
-    /// Whether a member may have the request, or get it: it was `everSent`, or an attempt is under way.
+    /// Whether a member may have received the request, or still may: `everSent` is true or an attempt is in flight.
     ///
-    /// Invariant: what has failed as surely not sent is never sent. An attempt sets this, then looks at `finished`,
-    /// and begins only if that is false; whoever ends the call sets `finished`, then reads this. So he sees the
-    /// attempt, or the attempt sees him. It is one field, since an attempt could end between the reading of two.
+    /// Invariant: a request that has failed as not sent is never sent. An attempt sets this field, then reads
+    /// `finished`, and starts only if that is false. A thread that ends the call sets `finished`, then reads this
+    /// field. At least one of them sees the other's write. It is a single field because an attempt could end
+    /// between the reads of two.
     private volatile boolean mayHaveArrived;
-    /// Whether gRPC has all of the attempt: until then it can't be canceled without failing whoever hands it
-    /// over.
+    /// Whether the attempt has been passed to gRPC completely. Canceling it earlier would make the sending thread fail.
     private volatile boolean handedOver;
     private final AtomicInteger attempts = new AtomicInteger();
-    /// When the attempt under way began: no member has had any of it before.
+    /// When the current attempt started. No member can have received it earlier.
     private long sentNanos;
     private int logins;
     /// Whether the current attempt requires a leader although the caller did not ask for that.
@@ -152,7 +152,7 @@ final class UnaryCall<Q, A> {
                 send(chosen, token);
             } else {
                 var why = Transport.failureOf(failure);
-                // What it says of sending is about the login.
+                // The failure's `sent` flag describes the login, not this request.
                 fail(
                         why != null
                                 ? new CallFailure(why.status(), why.origin(), false, inDoubt)
@@ -165,7 +165,7 @@ final class UnaryCall<Q, A> {
         Metadata headers;
         try {
             headers = transport.headers(settings, token);
-        } catch (Throwable e) { // a user's code, which may be in a language that declares nothing
+        } catch (Throwable e) { // application code, which may throw undeclared checked exceptions
             fail(CallFailure.withoutMetadata(e));
             return;
         }
@@ -197,7 +197,7 @@ final class UnaryCall<Q, A> {
         chosen.callBegins(next);
         var listener = new ResponseListener(chosen, tracer);
         ClientCall<Q, A> started;
-        boolean begun = false; // then gRPC tells of its end
+        boolean begun = false; // once started, gRPC calls onClose
         try {
             started = chosen.newCall(method, options);
             call = started;
@@ -206,7 +206,7 @@ final class UnaryCall<Q, A> {
             started.request(2);
             started.sendMessage(request);
             started.halfClose();
-        } catch (Throwable e) { // nobody else would tell whoever waits
+        } catch (Throwable e) { // the caller would otherwise wait forever
             if (!begun) {
                 chosen.callEnds(next);
             }
@@ -215,17 +215,17 @@ final class UnaryCall<Q, A> {
         }
         handedOver = true;
         if (finished.get()) {
-            started.cancel("context canceled", null); // gave up while it was being sent
+            started.cancel("context canceled", null); // canceled while it was being sent
         } else if (transport.monitor().covers(settings)) {
             listener.monitor(started);
         }
     }
 
-    /// The end of one attempt.
+    /// Handles the end of one attempt.
     private void ended(Endpoint asked, Status status, boolean written, @Nullable A answer) {
         boolean redirected = isForAnotherMember(asked, status);
         boolean sent = written && !redirected;
-        // When its time is over it may be on its way, though nothing of it was written.
+        // A request that timed out may still be queued for sending, although no headers were written yet.
         everSent |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
         call = null;
         mayHaveArrived = everSent;
@@ -288,14 +288,13 @@ final class UnaryCall<Q, A> {
         return switch (status.getCode()) {
             case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent || (evicted && isRepeatable());
             case DEADLINE_EXCEEDED -> retryPolicy == RetryPolicy.ALWAYS;
-            // With a cause it was this side that failed, as over an answer that there is no memory for.
+            // A cause indicates a local failure, such as a response that did not fit in memory.
             case CANCELLED -> retryPolicy == RetryPolicy.ALWAYS && status.getCause() == null;
             default -> false;
         };
     }
 
-    /// Ends the call if nothing else has. Whether the request was sent is found out here: `failure` says so only if
-    /// it knows better than [#mayHaveArrived].
+    /// Fails the call unless it has finished. The request counts as sent if `failure` or [#mayHaveArrived] says so.
     private void fail(CallFailure failure) {
         if (!finished.compareAndSet(false, true)) {
             return;
@@ -326,7 +325,7 @@ final class UnaryCall<Q, A> {
                         attempts.get());
     }
 
-    /// Knows whether anything of an attempt was written to a connection.
+    /// Records whether the headers of an attempt were written to a connection.
     private static final class HeadersTracer extends ClientStreamTracer.Factory {
         private volatile boolean sent;
 
@@ -341,9 +340,9 @@ final class UnaryCall<Q, A> {
         }
     }
 
-    /// A call whose time is over, or that was given up, ends without a word from the member: one that hangs
-    /// must not pass for alive because of those who don't wait for it. A member may answer with these codes
-    /// too; such an answer is no sign of life.
+    /// Returns whether a status proves that the member responded. Timeouts, cancellations and connection failures
+    /// are generated locally, and must not make a hung member appear alive. A member can return these codes too,
+    /// but they are not counted.
     static boolean comesFromTheMember(Status.Code code) {
         return code != Status.Code.UNAVAILABLE
                 && code != Status.Code.DEADLINE_EXCEEDED
@@ -405,7 +404,7 @@ final class UnaryCall<Q, A> {
                 asked.heard();
             }
             asked.callEnds(next);
-            // A connection that this side gives up may still flush what was handed over to it.
+            // A connection that the client closes may still flush a queued request.
             ended(asked, status, tracer.sent || evicted || asked.connection() != connection, answer);
         }
     }

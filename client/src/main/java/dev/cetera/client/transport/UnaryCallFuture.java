@@ -22,7 +22,7 @@ final class UnaryCallFuture<A, R> extends CallFuture<R> {
     void answered(A message, long sentNanos) {
         try {
             succeed(answer.of(message, sentNanos));
-        } catch (Throwable e) { // there may be no memory for it, and no deadline any more that would end the waiting
+        } catch (Throwable e) { // such as an OutOfMemoryError; no deadline remains to end the wait
             fail(e);
         }
     }
