@@ -176,7 +176,7 @@ public final class Auth {
                     AuthGrpc.getAuthEnableMethod(),
                     AuthEnableRequest.getDefaultInstance(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#disable].
@@ -185,7 +185,7 @@ public final class Auth {
                     AuthGrpc.getAuthDisableMethod(),
                     AuthDisableRequest.getDefaultInstance(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#addUser].
@@ -197,7 +197,7 @@ public final class Auth {
                             .setPassword(password)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#addUserWithoutPassword].
@@ -209,7 +209,7 @@ public final class Auth {
                             .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#status].
@@ -218,8 +218,8 @@ public final class Auth {
                     AuthGrpc.getAuthStatusMethod(),
                     AuthStatusRequest.getDefaultInstance(),
                     RetryPolicy.ALWAYS,
-                    answer -> new StatusResponse(
-                            Protos.header(answer.getHeader()), answer.getEnabled(), answer.getAuthRevision()));
+                    response -> new StatusResponse(
+                            Protos.header(response.getHeader()), response.getEnabled(), response.getAuthRevision()));
         }
 
         /// The asynchronous form of [Auth#user].
@@ -228,7 +228,7 @@ public final class Auth {
                     AuthGrpc.getUserGetMethod(),
                     AuthUserGetRequest.newBuilder().setName(name).build(),
                     RetryPolicy.ALWAYS,
-                    answer -> new UserResponse(Protos.header(answer.getHeader()), answer.getRolesList()));
+                    response -> new UserResponse(Protos.header(response.getHeader()), response.getRolesList()));
         }
 
         /// The asynchronous form of [Auth#users].
@@ -237,7 +237,7 @@ public final class Auth {
                     AuthGrpc.getUserListMethod(),
                     AuthUserListRequest.getDefaultInstance(),
                     RetryPolicy.ALWAYS,
-                    answer -> new NamesResponse(Protos.header(answer.getHeader()), answer.getUsersList()));
+                    response -> new NamesResponse(Protos.header(response.getHeader()), response.getUsersList()));
         }
 
         /// The asynchronous form of [Auth#deleteUser].
@@ -246,7 +246,7 @@ public final class Auth {
                     AuthGrpc.getUserDeleteMethod(),
                     AuthUserDeleteRequest.newBuilder().setName(name).build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#changePassword].
@@ -258,7 +258,7 @@ public final class Auth {
                             .setPassword(password)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#grantRole].
@@ -270,7 +270,7 @@ public final class Auth {
                             .setRole(role)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#revokeRole].
@@ -282,7 +282,7 @@ public final class Auth {
                             .setRole(role)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#addRole].
@@ -291,7 +291,7 @@ public final class Auth {
                     AuthGrpc.getRoleAddMethod(),
                     AuthRoleAddRequest.newBuilder().setName(name).build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#role].
@@ -300,9 +300,11 @@ public final class Auth {
                     AuthGrpc.getRoleGetMethod(),
                     AuthRoleGetRequest.newBuilder().setRole(name).build(),
                     RetryPolicy.ALWAYS,
-                    answer -> new RoleResponse(
-                            Protos.header(answer.getHeader()),
-                            answer.getPermList().stream().map(Auth::permission).toList()));
+                    response -> new RoleResponse(
+                            Protos.header(response.getHeader()),
+                            response.getPermList().stream()
+                                    .map(Auth::permission)
+                                    .toList()));
         }
 
         /// The asynchronous form of [Auth#roles].
@@ -311,7 +313,7 @@ public final class Auth {
                     AuthGrpc.getRoleListMethod(),
                     AuthRoleListRequest.getDefaultInstance(),
                     RetryPolicy.ALWAYS,
-                    answer -> new NamesResponse(Protos.header(answer.getHeader()), answer.getRolesList()));
+                    response -> new NamesResponse(Protos.header(response.getHeader()), response.getRolesList()));
         }
 
         /// The asynchronous form of [Auth#deleteRole].
@@ -320,7 +322,7 @@ public final class Auth {
                     AuthGrpc.getRoleDeleteMethod(),
                     AuthRoleDeleteRequest.newBuilder().setRole(name).build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#grantPermission].
@@ -332,7 +334,7 @@ public final class Auth {
                             .setPerm(message(permission))
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Auth#revokePermission].
@@ -345,7 +347,7 @@ public final class Auth {
                             .setRangeEnd(keys.end().content())
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
     }
 

@@ -39,13 +39,13 @@ record CallInvoker(Transport transport, CallSettings settings) {
     }
 
     <Q, A, R> CompletableFuture<R> call(
-            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, Function<A, R> answer) {
-        return transport.call(method, request, retryPolicy, settings, answer, EtcdException::from);
+            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, Function<A, R> mapper) {
+        return transport.call(method, request, retryPolicy, settings, mapper, EtcdException::from);
     }
 
     <Q, A, R> CompletableFuture<R> timed(
-            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, TimedResponseMapper<A, R> answer) {
-        return transport.timed(method, request, retryPolicy, settings, answer, EtcdException::from);
+            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, TimedResponseMapper<A, R> mapper) {
+        return transport.timed(method, request, retryPolicy, settings, mapper, EtcdException::from);
     }
 
     <Q, A> StreamCall<Q, A> open(
@@ -67,12 +67,12 @@ record CallInvoker(Transport transport, CallSettings settings) {
             Thread.currentThread().interrupt();
             throw new CanceledException(EtcdException.Fate.UNKNOWN);
         } catch (ExecutionException e) {
-            throw rethrown(e.getCause());
+            throw toUnchecked(e.getCause());
         }
     }
 
     /// Returns the exception to throw for a failed call. An [EtcdException] gets the stack trace of the waiting thread.
-    private static RuntimeException rethrown(@Nullable Throwable cause) {
+    private static RuntimeException toUnchecked(@Nullable Throwable cause) {
         if (cause instanceof EtcdException failure) {
             failure.setStackTrace(new Throwable().getStackTrace());
             return failure;

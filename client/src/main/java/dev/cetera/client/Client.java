@@ -47,7 +47,7 @@ public final class Client implements AutoCloseable {
     private final KeepAliveManager keepAlives;
     private final Watch watch;
     /// The advertised client URLs that are not valid endpoints. Each is logged once.
-    private final Set<String> leftOut = ConcurrentHashMap.newKeySet();
+    private final Set<String> invalidUrls = ConcurrentHashMap.newKeySet();
 
     /// Creates a client without waiting for a connection.
     ///
@@ -167,7 +167,7 @@ public final class Client implements AutoCloseable {
     /// Replaces the endpoints with the client URLs that the members advertise. Skips URLs that are not valid endpoints,
     /// and learners, which reject most requests.
     public List<String> syncEndpoints() {
-        return CallInvoker.await(syncing());
+        return CallInvoker.await(syncEndpointsAsync());
     }
 
     /// Creates a client that authenticates as another user and has its own connections.
@@ -221,18 +221,18 @@ public final class Client implements AutoCloseable {
 
     private void dial() {
         if (config.dialing() == ClientConfig.Dialing.UNTIL_CONNECTED) {
-            inDialTime(transport.connected(EtcdException::from));
+            awaitWithinDialTimeout(transport.connected(EtcdException::from));
         }
         if (config.login().isPresent()) {
-            inDialTime(transport.authenticated());
+            awaitWithinDialTimeout(transport.authenticated());
         }
         if (config.clusters() == ClientConfig.Clusters.SUPPORTED) {
-            inDialTime(oldest());
+            awaitWithinDialTimeout(checkVersions());
         }
         scheduleSync();
     }
 
-    private <T extends @Nullable Object> void inDialTime(CompletableFuture<T> future) {
+    private <T extends @Nullable Object> void awaitWithinDialTimeout(CompletableFuture<T> future) {
         var limit = config.dialTimeout();
         try {
             if (limit.isZero()) {
@@ -255,17 +255,17 @@ public final class Client implements AutoCloseable {
     }
 
     /// Checks the members' versions. Fails if any is older than 3.2, or if no member responds.
-    private CompletableFuture<?> oldest() {
-        var asked = endpoints().stream()
+    private CompletableFuture<?> checkVersions() {
+        var statuses = endpoints().stream()
                 .map(endpoint -> maintenance()
                         .within(config.dialTimeout().isZero() ? Duration.ofSeconds(5) : config.dialTimeout())
                         .async()
                         .status(endpoint)
                         .handle((status, failure) -> Optional.ofNullable(status)))
                 .toList();
-        return CompletableFuture.allOf(asked.toArray(new CompletableFuture<?>[0]))
+        return CompletableFuture.allOf(statuses.toArray(new CompletableFuture<?>[0]))
                 .thenAccept(all -> {
-                    var known = asked.stream()
+                    var known = statuses.stream()
                             .map(CompletableFuture::join)
                             .flatMap(Optional::stream)
                             .toList();
@@ -291,13 +291,13 @@ public final class Client implements AutoCloseable {
         if (!interval.isZero()) {
             var unused = transport.schedule(
                     () -> {
-                        var unusedToo = syncing().whenComplete((nothing, failure) -> scheduleSync());
+                        var unusedToo = syncEndpointsAsync().whenComplete((nothing, failure) -> scheduleSync());
                     },
                     interval.toNanos());
         }
     }
 
-    private CompletableFuture<List<String>> syncing() {
+    private CompletableFuture<List<String>> syncEndpointsAsync() {
         return ChainedFuture.of(cluster().within(Duration.ofSeconds(5)).async().list(), list -> {
             var urls = list.members().stream()
                     .filter(member -> member.role() == Cluster.Role.VOTER)
@@ -318,7 +318,7 @@ public final class Client implements AutoCloseable {
             var unused = EndpointAddress.parse(url);
             return true;
         } catch (IllegalArgumentException e) {
-            if (leftOut.add(url)) {
+            if (invalidUrls.add(url)) {
                 LOG.log(System.Logger.Level.WARNING, "ignoring an invalid advertised client URL: " + e.getMessage());
             }
             return false;
@@ -328,7 +328,7 @@ public final class Client implements AutoCloseable {
     private static TransportConfig settings(ClientConfig config, Executor own) {
         var addresses = config.endpoints().stream().map(EndpointAddress::parse).toList();
         var tls = config.tls().orElse(addresses.get(0).secure() ? Tls.system() : null);
-        var asks = config.keepAlive();
+        var keepAlive = config.keepAlive();
         return new TransportConfig(
                 addresses,
                 tls == null ? null : context(tls),
@@ -339,9 +339,9 @@ public final class Client implements AutoCloseable {
                 config.login()
                         .map(login -> new TransportConfig.Login(login.user(), login.password()))
                         .orElse(null),
-                asks.interval(),
-                asks.timeout(),
-                switch (asks.asks()) {
+                keepAlive.interval(),
+                keepAlive.timeout(),
+                switch (keepAlive.asks()) {
                     case NEVER -> TransportConfig.Probing.NONE;
                     case WITH_OPEN_CALLS -> TransportConfig.Probing.WITH_OPEN_CALLS;
                     case ALWAYS -> TransportConfig.Probing.ALL;

@@ -46,12 +46,12 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
     /// Runs or postpones the task. Blocks only while there is not enough memory to postpone it.
     @Override
     public void execute(Runnable task) {
-        while (!begun(task) && !putOff(task)) {
+        while (!tryExecute(task) && !tryPostpone(task)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
         }
     }
 
-    private boolean begun(Runnable task) {
+    private boolean tryExecute(Runnable task) {
         try {
             pool.execute(task);
             return true;
@@ -60,7 +60,7 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
         }
     }
 
-    private boolean putOff(Runnable task) {
+    private boolean tryPostpone(Runnable task) {
         try {
             later.execute(() -> execute(task));
             return true;

@@ -114,7 +114,8 @@ public final class Cluster {
                     ClusterGrpc.getMemberListMethod(),
                     request,
                     RetryPolicy.ALWAYS,
-                    answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
+                    response ->
+                            new ListResponse(Protos.header(response.getHeader()), members(response.getMembersList())));
         }
 
         /// Adds a voting member or a learner with the given peer URLs.
@@ -126,10 +127,10 @@ public final class Cluster {
                             .setIsLearner(role == Role.LEARNER)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new AddResponse(
-                            Protos.header(answer.getHeader()),
-                            member(answer.getMember()),
-                            members(answer.getMembersList())));
+                    response -> new AddResponse(
+                            Protos.header(response.getHeader()),
+                            member(response.getMember()),
+                            members(response.getMembersList())));
         }
 
         /// The asynchronous form of [Cluster#remove].
@@ -138,7 +139,8 @@ public final class Cluster {
                     ClusterGrpc.getMemberRemoveMethod(),
                     MemberRemoveRequest.newBuilder().setID(id).build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
+                    response ->
+                            new ListResponse(Protos.header(response.getHeader()), members(response.getMembersList())));
         }
 
         /// The asynchronous form of [Cluster#update].
@@ -150,7 +152,8 @@ public final class Cluster {
                             .addAllPeerURLs(peerUrls)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
+                    response ->
+                            new ListResponse(Protos.header(response.getHeader()), members(response.getMembersList())));
         }
 
         /// The asynchronous form of [Cluster#promote].
@@ -159,7 +162,8 @@ public final class Cluster {
                     ClusterGrpc.getMemberPromoteMethod(),
                     MemberPromoteRequest.newBuilder().setID(id).build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
+                    response ->
+                            new ListResponse(Protos.header(response.getHeader()), members(response.getMembersList())));
         }
     }
 

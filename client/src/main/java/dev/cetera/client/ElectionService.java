@@ -86,13 +86,13 @@ public final class ElectionService {
                             .setValue(proclamation.content())
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new CampaignResponse(
-                            Protos.header(answer.getHeader()),
+                    response -> new CampaignResponse(
+                            Protos.header(response.getHeader()),
                             new LeaderKey(
-                                    new Key(answer.getLeader().getName()),
-                                    new Key(answer.getLeader().getKey()),
-                                    answer.getLeader().getRev(),
-                                    answer.getLeader().getLease())));
+                                    new Key(response.getLeader().getName()),
+                                    new Key(response.getLeader().getKey()),
+                                    response.getLeader().getRev(),
+                                    response.getLeader().getLease())));
         }
 
         /// The asynchronous form of [ElectionService#proclaim].
@@ -104,7 +104,7 @@ public final class ElectionService {
                             .setValue(proclamation.content())
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [ElectionService#leader].
@@ -113,7 +113,8 @@ public final class ElectionService {
                     ElectionGrpc.getLeaderMethod(),
                     LeaderRequest.newBuilder().setName(name.content()).build(),
                     RetryPolicy.ALWAYS,
-                    answer -> new LeaderResponse(Protos.header(answer.getHeader()), Protos.keyValue(answer.getKv())));
+                    response ->
+                            new LeaderResponse(Protos.header(response.getHeader()), Protos.keyValue(response.getKv())));
         }
 
         /// The asynchronous form of [ElectionService#resign].
@@ -122,7 +123,7 @@ public final class ElectionService {
                     ElectionGrpc.getResignMethod(),
                     ResignRequest.newBuilder().setLeader(message(leader)).build(),
                     RetryPolicy.ALWAYS,
-                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                    response -> new DoneResponse(Protos.header(response.getHeader())));
         }
     }
 

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveManager {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final long MAX_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long FIRST_RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long LAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final CallInvoker calls;
     private final Executor listeners;
@@ -45,7 +45,7 @@ final class KeepAliveManager {
     private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
     private @Nullable StreamCall<?, ?> failed;
     /// When the current stream was requested.
-    private long begunNanos;
+    private long streamRequestedNanos;
 
     private boolean open;
     /// The periodic [#tick]; null while no lease is held.
@@ -53,7 +53,7 @@ final class KeepAliveManager {
 
     private boolean closed;
     private long pauseNanos = FIRST_PAUSE_NANOS;
-    private long openAgainNanos = System.nanoTime();
+    private long reopenNanos = System.nanoTime();
 
     private record InFlightRenewal(KeptLease lease, long nanos) {}
 
@@ -67,21 +67,21 @@ final class KeepAliveManager {
         calls.transport().whenClosed(this::close);
     }
 
-    KeepAlive keep(long id, long askedNanos, long ttlSeconds, LeaseListener listener) {
-        return added(new KeptLease(id, listener, askedNanos, TimeUnit.SECONDS.toNanos(ttlSeconds)));
+    KeepAlive keep(long id, long requestedNanos, long ttlSeconds, LeaseListener listener) {
+        return register(new KeptLease(id, listener, requestedNanos, TimeUnit.SECONDS.toNanos(ttlSeconds)));
     }
 
     KeepAlive keep(long id, LeaseListener listener) {
         var fresh = new KeptLease(id, listener, System.nanoTime(), FIRST_RENEWAL_NANOS);
         fresh.dueNanos = System.nanoTime();
-        return added(fresh);
+        return register(fresh);
     }
 
     void close() {
         serial.execute(this::loseAll);
     }
 
-    private KeepAlive added(KeptLease fresh) {
+    private KeepAlive register(KeptLease fresh) {
         serial.execute(() -> {
             if (closed) {
                 lose(fresh, new ClosedException(EtcdException.Fate.UNKNOWN));
@@ -119,17 +119,17 @@ final class KeepAliveManager {
                 ticks = null;
             }
             if (stream != null) {
-                giveUp(stream);
+                abandonStream(stream);
             }
             return;
         }
         if (stream == null) {
-            if (openAgainNanos - now <= 0) {
-                begunNanos = now;
+            if (reopenNanos - now <= 0) {
+                streamRequestedNanos = now;
                 stream = calls.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, new ResponseListener());
             }
-        } else if (isLate(now)) {
-            giveUp(stream);
+        } else if (hasTimedOut(now)) {
+            abandonStream(stream);
         } else if (open) {
             renewDue(stream, now);
         }
@@ -137,67 +137,68 @@ final class KeepAliveManager {
 
     /// Returns whether a renewal or the opening of the stream has timed out. A stream that has not opened may only
     /// be waiting for a connection, but replacing it is harmless.
-    private boolean isLate(long now) {
+    private boolean hasTimedOut(long now) {
         return open
                 ? sent.stream().anyMatch(renewal -> now - renewal.nanos > renewal.lease.responseTimeoutNanos())
-                : now - begunNanos > MAX_ANSWER_NANOS;
+                : now - streamRequestedNanos > MAX_RESPONSE_NANOS;
     }
 
     /// Cancels the stream and treats it as closed at once, because its close callback may be lost if memory runs out.
-    private void giveUp(StreamCall<?, ?> silent) {
-        ended(silent);
+    private void abandonStream(StreamCall<?, ?> silent) {
+        handleClose(silent);
         silent.cancel();
     }
 
-    private void renewDue(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> over, long now) {
+    private void renewDue(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> target, long now) {
         for (var lease : held) {
-            if (!lease.asked && lease.dueNanos - now <= 0) {
+            if (!lease.inFlight && lease.dueNanos - now <= 0) {
                 sent.add(new InFlightRenewal(lease, System.nanoTime()));
-                lease.asked = true;
-                over.send(LeaseKeepAliveRequest.newBuilder().setID(lease.id).build());
+                lease.inFlight = true;
+                target.send(LeaseKeepAliveRequest.newBuilder().setID(lease.id).build());
             }
         }
     }
 
-    private void answered(LeaseKeepAliveResponse answer) {
+    private void handleResponse(LeaseKeepAliveResponse response) {
         pauseNanos = FIRST_PAUSE_NANOS;
         failed = null;
         for (Iterator<InFlightRenewal> each = sent.iterator(); each.hasNext(); ) {
             var renewal = each.next();
-            if (renewal.lease.id == answer.getID()) {
+            if (renewal.lease.id == response.getID()) {
                 each.remove();
-                renewed(renewal, answer);
+                renewed(renewal, response);
                 return;
             }
         }
     }
 
-    private void renewed(InFlightRenewal renewal, LeaseKeepAliveResponse answer) {
+    private void renewed(InFlightRenewal renewal, LeaseKeepAliveResponse response) {
         var lease = renewal.lease;
-        lease.asked = false;
+        lease.inFlight = false;
         if (!held.contains(lease)) {
             return;
         }
-        if (answer.getTTL() <= 0) {
+        if (response.getTTL() <= 0) {
             lose(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
             return;
         }
-        lease.live(renewal.nanos, TimeUnit.SECONDS.toNanos(answer.getTTL()));
-        var news = new Lease.KeepAliveResponse(Protos.header(answer.getHeader()), answer.getID(), answer.getTTL());
+        lease.extend(renewal.nanos, TimeUnit.SECONDS.toNanos(response.getTTL()));
+        var result =
+                new Lease.KeepAliveResponse(Protos.header(response.getHeader()), response.getID(), response.getTTL());
         lease.delivery.execute(() -> {
             if (!lease.released) {
-                lease.listener.onRenewed(news);
+                lease.listener.onRenewed(result);
             }
         });
     }
 
-    private void ended(StreamCall<?, ?> gone) {
-        if (stream != gone) {
+    private void handleClose(StreamCall<?, ?> closedStream) {
+        if (stream != closedStream) {
             return;
         }
         stream = null;
         open = false;
-        failed = gone;
+        failed = closedStream;
         if (!sent.isEmpty()) {
             // Members renew in order and end the stream when they reject a renewal. The oldest pending lease may be the
             // cause, so it moves to the end, where it cannot block the others again.
@@ -206,24 +207,24 @@ final class KeepAliveManager {
                 held.add(first);
             }
         }
-        sent.forEach(renewal -> renewal.lease.asked = false);
+        sent.forEach(renewal -> renewal.lease.inFlight = false);
         sent.clear();
-        openAgainNanos = System.nanoTime() + pauseNanos;
-        pauseNanos = Math.min(2 * pauseNanos, LAST_PAUSE_NANOS);
+        reopenNanos = System.nanoTime() + pauseNanos;
+        pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
     }
 
-    private void lose(KeptLease lease, EtcdException why) {
+    private void lose(KeptLease lease, EtcdException cause) {
         lease.aliveUntilNanos = System.nanoTime() - 1;
         // The future completes on a separate task. On the delivery executor a busy listener would delay it, and on this
         // executor its dependents would delay all other leases.
         if (!lease.released) {
-            calls.transport().executor().execute(() -> lease.lost.give(why));
+            calls.transport().executor().execute(() -> lease.lost.give(cause));
         }
         lease.delivery.execute(() -> {
             if (!lease.released) {
                 lease.released = true;
-                lease.lost.give(why); // the future must be complete before the listener runs
-                lease.listener.onLost(why);
+                lease.lost.give(cause); // the future must be complete before the listener runs
+                lease.listener.onLost(cause);
             }
         });
         held.remove(lease); // last, so that the next tick retries if the notification ran out of memory
@@ -243,23 +244,23 @@ final class KeepAliveManager {
 
         @Override
         public void message(
-                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> from, LeaseKeepAliveResponse answer) {
+                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> from, LeaseKeepAliveResponse response) {
             from.request(1);
             serial.execute(() -> {
                 if (stream == from) {
-                    answered(answer);
+                    handleResponse(response);
                 }
             });
         }
 
         @Override
         public void closed(
-                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> gone, @Nullable CallFailure failure) {
-            serial.execute(() -> ended(gone));
+                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> closedStream, @Nullable CallFailure failure) {
+            serial.execute(() -> handleClose(closedStream));
         }
     }
 
-    /// One lease that is kept alive. `dueNanos` and `asked` are confined to the serial executor; the volatile fields
+    /// One lease that is kept alive. `dueNanos` and `inFlight` are confined to the serial executor; the volatile fields
     /// are shared.
     private final class KeptLease implements KeepAlive {
         private final long id;
@@ -270,16 +271,16 @@ final class KeepAliveManager {
         private volatile boolean released;
         private long ttlNanos;
         private long dueNanos;
-        private boolean asked;
+        private boolean inFlight;
 
         KeptLease(long id, LeaseListener listener, long fromNanos, long ttlNanos) {
             this.id = id;
             this.listener = listener;
             this.delivery = new SerialExecutor(calls.transport().executor(), listeners);
-            live(fromNanos, ttlNanos);
+            extend(fromNanos, ttlNanos);
         }
 
-        private void live(long fromNanos, long newTtlNanos) {
+        private void extend(long fromNanos, long newTtlNanos) {
             ttlNanos = newTtlNanos;
             dueNanos = fromNanos + ttlNanos / 3;
             aliveUntilNanos = fromNanos + ttlNanos - Math.min(ttlNanos / 10, MAX_MARGIN_NANOS);
@@ -287,7 +288,7 @@ final class KeepAliveManager {
 
         /// Returns the timeout of a renewal, which leaves time to try other members before the lease expires.
         private long responseTimeoutNanos() {
-            return Math.min(ttlNanos / 6, MAX_ANSWER_NANOS);
+            return Math.min(ttlNanos / 6, MAX_RESPONSE_NANOS);
         }
 
         @Override

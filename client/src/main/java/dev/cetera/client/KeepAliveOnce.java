@@ -48,18 +48,18 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
             return; // canceled during the backoff
         }
         attempts++;
-        var left = calls;
+        var invoker = calls;
         var timeout = calls.settings().timeout();
         if (timeout != null) {
-            var rest = timeout.minusNanos(System.nanoTime() - beganNanos);
-            if (rest.isNegative() || rest.isZero()) {
+            var remaining = timeout.minusNanos(System.nanoTime() - beganNanos);
+            if (remaining.isNegative() || remaining.isZero()) {
                 fail(EtcdException.from(
                         calls.transport().expired(calls.settings().endpoint(), true)));
                 return;
             }
-            left = calls.within(rest);
+            invoker = calls.within(remaining);
         }
-        var opened = left.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, this);
+        var opened = invoker.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, this);
         stream = opened;
         if (isOver()) {
             opened.cancel(); // canceled before the stream was assigned
@@ -73,30 +73,33 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
     }
 
     @Override
-    public void message(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> from, LeaseKeepAliveResponse answer) {
-        if (answer.getTTL() <= 0) {
+    public void message(
+            StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> from, LeaseKeepAliveResponse response) {
+        if (response.getTTL() <= 0) {
             fail(new RefusedException(Refusal.LEASE_NOT_FOUND));
         } else {
-            succeed(new Lease.KeepAliveResponse(Protos.header(answer.getHeader()), answer.getID(), answer.getTTL()));
+            succeed(new Lease.KeepAliveResponse(
+                    Protos.header(response.getHeader()), response.getID(), response.getTTL()));
         }
         from.cancel();
     }
 
     @Override
-    public void closed(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> gone, @Nullable CallFailure failure) {
+    public void closed(
+            StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> closedStream, @Nullable CallFailure failure) {
         if (isOver()) {
             return;
         }
-        var why = failure == null
+        var error = failure == null
                 ? new ConnectionException("keep-alive stream closed by the member", EtcdException.Fate.UNKNOWN)
                 : EtcdException.from(failure);
-        boolean mayPass = why.code() == Code.UNAVAILABLE
-                || why.code() == Code.INTERNAL
+        boolean retryable = error.code() == Code.UNAVAILABLE
+                || error.code() == Code.INTERNAL
                 || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
-        if (!mayPass || attempts >= MAX_ATTEMPTS) {
-            fail(why);
+        if (!retryable || attempts >= MAX_ATTEMPTS) {
+            fail(error);
         } else {
-            calls.transport().afterPause(() -> open(gone), PAUSE_NANOS);
+            calls.transport().afterPause(() -> open(closedStream), PAUSE_NANOS);
         }
     }
 }

@@ -33,7 +33,7 @@ public final class KeyView implements AutoCloseable {
     private final List<Consumer<List<WatchEvent>>> listeners = new CopyOnWriteArrayList<>();
     private final ReadOnlyFuture<EtcdException> ended = new ReadOnlyFuture<>();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition moved = lock.newCondition();
+    private final Condition revisionChanged = lock.newCondition();
 
     @GuardedBy("lock")
     private NavigableMap<Key, KeyValue> content = new TreeMap<>();
@@ -57,7 +57,7 @@ public final class KeyView implements AutoCloseable {
     static KeyView open(KV kv, Watch watch, KeyRange keys) {
         var view = new KeyView(kv, watch, keys);
         try {
-            view.take(CallInvoker.await(view.list()));
+            view.applyListing(CallInvoker.await(view.list()));
         } catch (RuntimeException e) {
             view.close();
             throw e;
@@ -115,7 +115,7 @@ public final class KeyView implements AutoCloseable {
                 if (left <= 0 || closed) {
                     return false;
                 }
-                left = moved.awaitNanos(left);
+                left = revisionChanged.awaitNanos(left);
             }
             return true;
         } catch (InterruptedException e) {
@@ -146,7 +146,7 @@ public final class KeyView implements AutoCloseable {
             if (watching != null) {
                 watching.close();
             }
-            moved.signalAll();
+            revisionChanged.signalAll();
         } finally {
             lock.unlock();
         }
@@ -184,7 +184,7 @@ public final class KeyView implements AutoCloseable {
                     }
                 },
                 failure -> {
-                    if (failure instanceof RefusedException why && why.is(Refusal.COMPACTED)) {
+                    if (failure instanceof RefusedException cause && cause.is(Refusal.COMPACTED)) {
                         // The first page's revision was compacted before the last page was read, so the listing
                         // restarts.
                         list(keys, new Listing(new TreeMap<>(), 0), result);
@@ -194,19 +194,19 @@ public final class KeyView implements AutoCloseable {
                 });
     }
 
-    private void take(Listing listed) {
+    private void applyListing(Listing listed) {
         List<WatchEvent> differences;
         lock.lock();
         try {
             differences = differences(content, listed.content, listed.revision);
             content = listed.content;
             revision = listed.revision;
-            moved.signalAll();
+            revisionChanged.signalAll();
         } finally {
             lock.unlock();
         }
         // Listeners get the differences before the watch starts, so that its events follow them.
-        tell(differences);
+        notifyListeners(differences);
         lock.lock();
         try {
             if (!closed) {
@@ -222,21 +222,21 @@ public final class KeyView implements AutoCloseable {
     }
 
     /// Lists the range again after a compaction. Retries until it succeeds, is rejected, or the view is closed.
-    private void listAgain() {
+    private void relist() {
         var listed = list();
-        var unused = listed.whenComplete((done, failure) -> SerialExecutor.run(() -> takeAgain(listed)));
+        var unused = listed.whenComplete((done, failure) -> SerialExecutor.run(() -> handleRelisting(listed)));
     }
 
     /// Applies a completed listing, or handles its failure.
-    private void takeAgain(CompletableFuture<Listing> listed) {
+    private void handleRelisting(CompletableFuture<Listing> listed) {
         if (isClosed()) {
             return;
         }
         try {
-            take(CallInvoker.await(listed));
+            applyListing(CallInvoker.await(listed));
         } catch (EtcdException e) {
             if (e.mayPass()) {
-                watch.later(this::listAgain, PAUSE);
+                watch.later(this::relist, PAUSE);
             } else {
                 end(e);
             }
@@ -252,31 +252,31 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    private void end(EtcdException why) {
+    private void end(EtcdException cause) {
         close(); // first, because dependents of `ended` may wait for something that close() releases
-        ended.give(why);
+        ended.give(cause);
     }
 
     private static List<WatchEvent> differences(
             NavigableMap<Key, KeyValue> before, NavigableMap<Key, KeyValue> after, long revision) {
         var all = new ArrayList<WatchEvent>();
         after.forEach((key, now) -> {
-            var was = before.get(key);
-            if (!now.equals(was)) {
-                all.add(new WatchEvent(WatchEvent.Kind.PUT, now, Optional.ofNullable(was)));
+            var previous = before.get(key);
+            if (!now.equals(previous)) {
+                all.add(new WatchEvent(WatchEvent.Kind.PUT, now, Optional.ofNullable(previous)));
             }
         });
-        before.forEach((key, was) -> {
+        before.forEach((key, previous) -> {
             if (!after.containsKey(key)) {
-                var gone = new KeyValue(key, Value.EMPTY, 0, revision, 0, 0);
-                all.add(new WatchEvent(WatchEvent.Kind.DELETE, gone, Optional.of(was)));
+                var tombstone = new KeyValue(key, Value.EMPTY, 0, revision, 0, 0);
+                all.add(new WatchEvent(WatchEvent.Kind.DELETE, tombstone, Optional.of(previous)));
             }
         });
         return all;
     }
 
     /// Notifies the listeners. An exception from one does not affect the others.
-    private void tell(List<WatchEvent> events) {
+    private void notifyListeners(List<WatchEvent> events) {
         if (!events.isEmpty()) {
             listeners.forEach(listener -> SerialExecutor.run(() -> listener.accept(events)));
         }
@@ -298,19 +298,19 @@ public final class KeyView implements AutoCloseable {
                 if (batch.isProgress()) {
                     revision = Math.max(revision, batch.header().revision());
                 }
-                moved.signalAll();
+                revisionChanged.signalAll();
             } finally {
                 lock.unlock();
             }
-            tell(batch.events());
+            notifyListeners(batch.events());
         }
 
         @Override
-        public void onEnd(EtcdException why) {
-            if (why instanceof CompactedException) {
-                listAgain();
+        public void onEnd(EtcdException cause) {
+            if (cause instanceof CompactedException) {
+                relist();
             } else {
-                end(why);
+                end(cause);
             }
         }
     }

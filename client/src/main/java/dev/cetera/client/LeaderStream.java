@@ -70,38 +70,38 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
     }
 
     @Override
-    public void message(StreamCall<LeaderRequest, LeaderResponse> from, LeaderResponse answer) {
+    public void message(StreamCall<LeaderRequest, LeaderResponse> from, LeaderResponse response) {
         serial.execute(() -> {
             from.request(1);
             logins = 0;
-            var leader = Protos.keyValue(answer.getKv());
+            var leader = Protos.keyValue(response.getKv());
             if (!closed && !leader.equals(last)) {
                 last = leader;
-                listener.accept(new ElectionService.LeaderResponse(Protos.header(answer.getHeader()), leader));
+                listener.accept(new ElectionService.LeaderResponse(Protos.header(response.getHeader()), leader));
             }
         });
     }
 
     @Override
-    public void closed(StreamCall<LeaderRequest, LeaderResponse> gone, @Nullable CallFailure failure) {
-        serial.execute(() -> goOn(gone, failure));
+    public void closed(StreamCall<LeaderRequest, LeaderResponse> closedStream, @Nullable CallFailure failure) {
+        serial.execute(() -> handleClose(closedStream, failure));
     }
 
-    private void goOn(StreamCall<?, ?> gone, @Nullable CallFailure failure) {
+    private void handleClose(StreamCall<?, ?> closedStream, @Nullable CallFailure failure) {
         if (closed) {
             return;
         }
-        var why = failure == null ? null : EtcdException.from(failure);
-        if (why == null || mayPass(why) || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS)) {
-            calls.transport().afterPause(() -> serial.execute(() -> open(gone)), PAUSE_NANOS);
+        var error = failure == null ? null : EtcdException.from(failure);
+        if (error == null || mayPass(error) || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS)) {
+            calls.transport().afterPause(() -> serial.execute(() -> open(closedStream)), PAUSE_NANOS);
         } else {
-            ended.give(why);
+            ended.give(error);
         }
     }
 
     /// Returns whether the failure is transient. An etcd member that has lost its leader ends a stream that
     /// requires one with "context canceled".
-    private static boolean mayPass(EtcdException why) {
-        return why.mayPass() || why.code() == Code.INTERNAL || why.text().equals("context canceled");
+    private static boolean mayPass(EtcdException error) {
+        return error.mayPass() || error.code() == Code.INTERNAL || error.text().equals("context canceled");
     }
 }

@@ -152,8 +152,8 @@ public final class Lease {
                     LeaseGrpc.getLeaseGrantMethod(),
                     request,
                     id == 0 ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT,
-                    (answer, sentNanos) -> new GrantResponse(
-                            Protos.header(answer.getHeader()), answer.getID(), answer.getTTL(), sentNanos));
+                    (response, sentNanos) -> new GrantResponse(
+                            Protos.header(response.getHeader()), response.getID(), response.getTTL(), sentNanos));
         }
 
         /// The asynchronous form of [Lease#revoke].
@@ -162,7 +162,7 @@ public final class Lease {
                     LeaseGrpc.getLeaseRevokeMethod(),
                     LeaseRevokeRequest.newBuilder().setID(id).build(),
                     RetryPolicy.ALWAYS,
-                    answer -> new RevokeResponse(Protos.header(answer.getHeader())));
+                    response -> new RevokeResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Lease#timeToLive(long, Keys)].
@@ -174,12 +174,12 @@ public final class Lease {
                             .setKeys(keys == Keys.LISTED)
                             .build(),
                     RetryPolicy.ALWAYS,
-                    answer -> new TimeToLiveResponse(
-                            Protos.header(answer.getHeader()),
-                            answer.getID(),
-                            answer.getTTL(),
-                            answer.getGrantedTTL(),
-                            answer.getKeysList().stream().map(Key::new).toList()));
+                    response -> new TimeToLiveResponse(
+                            Protos.header(response.getHeader()),
+                            response.getID(),
+                            response.getTTL(),
+                            response.getGrantedTTL(),
+                            response.getKeysList().stream().map(Key::new).toList()));
         }
 
         /// The asynchronous form of [Lease#leases].
@@ -188,9 +188,9 @@ public final class Lease {
                     LeaseGrpc.getLeaseLeasesMethod(),
                     LeaseLeasesRequest.getDefaultInstance(),
                     RetryPolicy.ALWAYS,
-                    answer -> new LeasesResponse(
-                            Protos.header(answer.getHeader()),
-                            answer.getLeasesList().stream()
+                    response -> new LeasesResponse(
+                            Protos.header(response.getHeader()),
+                            response.getLeasesList().stream()
                                     .map(LeaseStatus::getID)
                                     .toList()));
         }

@@ -58,7 +58,7 @@ public final class LockService {
                             .setLease(lease)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new LockResponse(Protos.header(answer.getHeader()), new Key(answer.getKey())));
+                    response -> new LockResponse(Protos.header(response.getHeader()), new Key(response.getKey())));
         }
 
         /// Releases a lock. The request is not retried once sent: a late duplicate would release a lock that the same
@@ -68,7 +68,7 @@ public final class LockService {
                     LockGrpc.getUnlockMethod(),
                     UnlockRequest.newBuilder().setKey(key.content()).build(),
                     RetryPolicy.IF_NOT_SENT,
-                    answer -> new UnlockResponse(Protos.header(answer.getHeader())));
+                    response -> new UnlockResponse(Protos.header(response.getHeader())));
         }
     }
 }

@@ -212,10 +212,10 @@ public final class Maintenance {
                 result.succeed(before);
                 return;
             }
-            result.then(disarm(left.get(0)), turned -> {
-                var off = new ArrayList<>(before.alarms());
-                off.addAll(turned.alarms());
-                disarm(left.subList(1, left.size()), new AlarmsResponse(before.header(), off), result);
+            result.then(disarm(left.get(0)), disarmed -> {
+                var cleared = new ArrayList<>(before.alarms());
+                cleared.addAll(disarmed.alarms());
+                disarm(left.subList(1, left.size()), new AlarmsResponse(before.header(), cleared), result);
             });
         }
 
@@ -261,7 +261,7 @@ public final class Maintenance {
                             MaintenanceGrpc.getDefragmentMethod(),
                             DefragmentRequest.getDefaultInstance(),
                             RetryPolicy.IF_NOT_SENT,
-                            answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                            response -> new DoneResponse(Protos.header(response.getHeader())));
         }
 
         /// The asynchronous form of [Maintenance#hash].
@@ -271,7 +271,7 @@ public final class Maintenance {
                             MaintenanceGrpc.getHashMethod(),
                             HashRequest.getDefaultInstance(),
                             RetryPolicy.ALWAYS,
-                            answer -> new HashResponse(Protos.header(answer.getHeader()), answer.getHash()));
+                            response -> new HashResponse(Protos.header(response.getHeader()), response.getHash()));
         }
 
         /// The asynchronous form of [Maintenance#hashKv].
@@ -286,12 +286,12 @@ public final class Maintenance {
                             MaintenanceGrpc.getHashKVMethod(),
                             HashKVRequest.newBuilder().setRevision(revision).build(),
                             RetryPolicy.ALWAYS,
-                            answer -> new DetailedHashKvResponse(
+                            response -> new DetailedHashKvResponse(
                                     new HashKvResponse(
-                                            Protos.header(answer.getHeader()),
-                                            answer.getHash(),
-                                            answer.getCompactRevision()),
-                                    answer.getHashRevision()));
+                                            Protos.header(response.getHeader()),
+                                            response.getHash(),
+                                            response.getCompactRevision()),
+                                    response.getHashRevision()));
         }
 
         /// The asynchronous form of [Maintenance#validateDowngrade].
@@ -318,7 +318,7 @@ public final class Maintenance {
                             .setVersion(version)
                             .build(),
                     retryPolicy,
-                    answer -> new DowngradeResponse(Protos.header(answer.getHeader()), answer.getVersion()));
+                    response -> new DowngradeResponse(Protos.header(response.getHeader()), response.getVersion()));
         }
 
         /// The asynchronous form of [Maintenance#moveLeader].
@@ -328,34 +328,34 @@ public final class Maintenance {
                             MaintenanceGrpc.getMoveLeaderMethod(),
                             MoveLeaderRequest.newBuilder().setTargetID(toMember).build(),
                             RetryPolicy.ALWAYS,
-                            answer -> new DoneResponse(Protos.header(answer.getHeader())));
+                            response -> new DoneResponse(Protos.header(response.getHeader())));
         }
     }
 
-    private static DetailedStatusResponse statusOf(dev.cetera.api.etcdserverpb.StatusResponse answer) {
+    private static DetailedStatusResponse statusOf(dev.cetera.api.etcdserverpb.StatusResponse response) {
         var status = new StatusResponse(
-                Protos.header(answer.getHeader()),
-                answer.getVersion(),
-                answer.getDbSize(),
-                answer.getLeader(),
-                answer.getRaftIndex(),
-                answer.getRaftTerm(),
-                answer.getRaftAppliedIndex(),
-                answer.getErrorsList(),
-                answer.getDbSizeInUse(),
-                answer.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER);
-        var downgrade = answer.getDowngradeInfo();
+                Protos.header(response.getHeader()),
+                response.getVersion(),
+                response.getDbSize(),
+                response.getLeader(),
+                response.getRaftIndex(),
+                response.getRaftTerm(),
+                response.getRaftAppliedIndex(),
+                response.getErrorsList(),
+                response.getDbSizeInUse(),
+                response.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER);
+        var downgrade = response.getDowngradeInfo();
         return new DetailedStatusResponse(
                 status,
-                answer.getStorageVersion(),
-                answer.getDbSizeQuota(),
+                response.getStorageVersion(),
+                response.getDbSizeQuota(),
                 downgrade.getEnabled() ? Optional.of(downgrade.getTargetVersion()) : Optional.empty());
     }
 
-    private static AlarmsResponse alarms(AlarmResponse answer) {
+    private static AlarmsResponse alarms(AlarmResponse response) {
         return new AlarmsResponse(
-                Protos.header(answer.getHeader()),
-                answer.getAlarmsList().stream()
+                Protos.header(response.getHeader()),
+                response.getAlarmsList().stream()
                         .map(alarm -> new Alarm(alarm.getMemberID(), kind(alarm.getAlarm())))
                         .toList());
     }

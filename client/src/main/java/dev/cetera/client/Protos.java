@@ -75,9 +75,12 @@ final class Protos {
         };
     }
 
-    static GetResponse got(RangeResponse answer) {
+    static GetResponse rangeResponse(RangeResponse response) {
         return new GetResponse(
-                header(answer.getHeader()), keyValues(answer.getKvsList()), answer.getMore(), answer.getCount());
+                header(response.getHeader()),
+                keyValues(response.getKvsList()),
+                response.getMore(),
+                response.getCount());
     }
 
     static PutRequest put(Op.Put put) {
@@ -91,10 +94,10 @@ final class Protos {
                 .build();
     }
 
-    static PutResponse putDone(dev.cetera.api.etcdserverpb.PutResponse answer) {
+    static PutResponse putResponse(dev.cetera.api.etcdserverpb.PutResponse response) {
         return new PutResponse(
-                header(answer.getHeader()),
-                answer.hasPrevKv() ? Optional.of(keyValue(answer.getPrevKv())) : Optional.empty());
+                header(response.getHeader()),
+                response.hasPrevKv() ? Optional.of(keyValue(response.getPrevKv())) : Optional.empty());
     }
 
     static DeleteRangeRequest delete(Op.Delete delete) {
@@ -105,8 +108,9 @@ final class Protos {
                 .build();
     }
 
-    static DeleteResponse deleted(DeleteRangeResponse answer) {
-        return new DeleteResponse(header(answer.getHeader()), answer.getDeleted(), keyValues(answer.getPrevKvsList()));
+    static DeleteResponse deleteResponse(DeleteRangeResponse response) {
+        return new DeleteResponse(
+                header(response.getHeader()), response.getDeleted(), keyValues(response.getPrevKvsList()));
     }
 
     static TxnRequest txn(Txn txn) {
@@ -176,19 +180,19 @@ final class Protos {
         };
     }
 
-    static TxnResponse committed(dev.cetera.api.etcdserverpb.TxnResponse answer) {
+    static TxnResponse txnResponse(dev.cetera.api.etcdserverpb.TxnResponse response) {
         return new TxnResponse(
-                header(answer.getHeader()),
-                answer.getSucceeded(),
-                answer.getResponsesList().stream().map(Protos::opResponse).toList());
+                header(response.getHeader()),
+                response.getSucceeded(),
+                response.getResponsesList().stream().map(Protos::opResponse).toList());
     }
 
     private static OpResponse opResponse(ResponseOp op) {
         return switch (op.getResponseCase()) {
-            case RESPONSE_RANGE -> got(op.getResponseRange());
-            case RESPONSE_PUT -> putDone(op.getResponsePut());
-            case RESPONSE_DELETE_RANGE -> deleted(op.getResponseDeleteRange());
-            case RESPONSE_TXN -> committed(op.getResponseTxn());
+            case RESPONSE_RANGE -> rangeResponse(op.getResponseRange());
+            case RESPONSE_PUT -> putResponse(op.getResponsePut());
+            case RESPONSE_DELETE_RANGE -> deleteResponse(op.getResponseDeleteRange());
+            case RESPONSE_TXN -> txnResponse(op.getResponseTxn());
             case RESPONSE_NOT_SET ->
                 throw new IllegalArgumentException("txn response contains an empty operation response");
         };

@@ -98,7 +98,7 @@ final class RangeStreamCall extends CallFuture<GetResponse>
             return;
         }
         try {
-            summary = deliver(Protos.got(response.getRangeResponse()), chunks);
+            summary = deliver(Protos.rangeResponse(response.getRangeResponse()), chunks);
         } catch (Throwable e) { // the consumer may be in a language without checked exceptions
             fail(e);
             from.cancel();
@@ -108,7 +108,7 @@ final class RangeStreamCall extends CallFuture<GetResponse>
     }
 
     @Override
-    public void closed(StreamCall<RangeRequest, RangeStreamResponse> gone, @Nullable CallFailure failure) {
+    public void closed(StreamCall<RangeRequest, RangeStreamResponse> closedStream, @Nullable CallFailure failure) {
         if (failure == null) {
             if (summary == null) {
                 fail(new RefusedException(Code.INTERNAL, "range stream completed without a response message"));
@@ -117,14 +117,14 @@ final class RangeStreamCall extends CallFuture<GetResponse>
             }
             return;
         }
-        var why = EtcdException.from(failure);
+        var error = EtcdException.from(failure);
         boolean transientFailure =
-                why.code() == Code.UNAVAILABLE || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
+                error.code() == Code.UNAVAILABLE || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
         if (summary == null && transientFailure && attempts < MAX_ATTEMPTS) {
-            calls.transport().afterPause(() -> open(gone), PAUSE_NANOS);
+            calls.transport().afterPause(() -> open(closedStream), PAUSE_NANOS);
         } else {
-            unsupported = summary == null && why.code() == Code.UNIMPLEMENTED;
-            fail(why);
+            unsupported = summary == null && error.code() == Code.UNIMPLEMENTED;
+            fail(error);
         }
     }
 }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 record RemoteKV(CallInvoker calls) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
-        return calls.call(KVGrpc.getRangeMethod(), Protos.range(get), RetryPolicy.ALWAYS, Protos::got);
+        return calls.call(KVGrpc.getRangeMethod(), Protos.range(get), RetryPolicy.ALWAYS, Protos::rangeResponse);
     }
 
     @Override
@@ -32,19 +32,19 @@ record RemoteKV(CallInvoker calls) implements AsyncKV {
 
     @Override
     public CompletableFuture<PutResponse> put(Op.Put put) {
-        return calls.call(KVGrpc.getPutMethod(), Protos.put(put), RetryPolicy.IF_NOT_SENT, Protos::putDone);
+        return calls.call(KVGrpc.getPutMethod(), Protos.put(put), RetryPolicy.IF_NOT_SENT, Protos::putResponse);
     }
 
     @Override
     public CompletableFuture<DeleteResponse> delete(Op.Delete delete) {
         return calls.call(
-                KVGrpc.getDeleteRangeMethod(), Protos.delete(delete), RetryPolicy.IF_NOT_SENT, Protos::deleted);
+                KVGrpc.getDeleteRangeMethod(), Protos.delete(delete), RetryPolicy.IF_NOT_SENT, Protos::deleteResponse);
     }
 
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
         var retryPolicy = Protos.onlyReads(txn) ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT;
-        return calls.call(KVGrpc.getTxnMethod(), Protos.txn(txn), retryPolicy, Protos::committed);
+        return calls.call(KVGrpc.getTxnMethod(), Protos.txn(txn), retryPolicy, Protos::txnResponse);
     }
 
     @Override
@@ -57,7 +57,7 @@ record RemoteKV(CallInvoker calls) implements AsyncKV {
                 KVGrpc.getCompactMethod(),
                 request,
                 RetryPolicy.IF_NOT_SENT,
-                answer -> new CompactResponse(Protos.header(answer.getHeader())));
+                response -> new CompactResponse(Protos.header(response.getHeader())));
     }
 
     @Override

@@ -21,47 +21,47 @@ final class SerialExecutor implements Executor {
     /// The length of a turn. It is limited because other executors may be waiting for the same thread.
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final Executor own;
-    private final Executor given;
+    private final Executor clientExecutor;
+    private final Executor delegate;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     /// The number of queued and running tasks.
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicInteger pendingTasks = new AtomicInteger();
     /// Whether a turn is scheduled. Invariant: if so, no turn is running and the queue is not empty.
-    private final AtomicBoolean due = new AtomicBoolean();
+    private final AtomicBoolean turnScheduled = new AtomicBoolean();
     /// Allocated in advance, because a turn that cannot be scheduled for lack of memory would block all tasks.
     private final Runnable next = this::begin;
 
     /// Creates an executor that runs on the client's own threads.
-    SerialExecutor(Executor own) {
-        this(own, Runnable::run);
+    SerialExecutor(Executor clientExecutor) {
+        this(clientExecutor, Runnable::run);
     }
 
     /// Creates an executor that runs its turns on a delegate.
     ///
-    /// @param own the client's executor, which has a thread for every task
-    SerialExecutor(Executor own, Executor given) {
-        this.own = own;
-        this.given = given;
+    /// @param clientExecutor the client's executor, which has a thread for every task
+    SerialExecutor(Executor clientExecutor, Executor delegate) {
+        this.clientExecutor = clientExecutor;
+        this.delegate = delegate;
     }
 
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
-        if (waiting.getAndIncrement() == 0) {
-            handOver();
-        } else if (due.get() && mayHaveDropped()) {
-            own.execute(this::turn);
+        if (pendingTasks.getAndIncrement() == 0) {
+            scheduleTurn();
+        } else if (turnScheduled.get() && mayHaveDropped()) {
+            clientExecutor.execute(this::turn);
         }
     }
 
-    private void handOver() {
-        due.set(true);
-        own.execute(next);
+    private void scheduleTurn() {
+        turnScheduled.set(true);
+        clientExecutor.execute(next);
     }
 
     private void begin() {
         try {
-            given.execute(this::turn);
+            delegate.execute(this::turn);
         } catch (Throwable e) {
             turn(); // the delegate rejected the turn
         }
@@ -72,22 +72,22 @@ final class SerialExecutor implements Executor {
 
     /// Returns whether the delegate is shut down, in which case it may silently drop submitted and queued tasks.
     private boolean mayHaveDropped() {
-        return given instanceof ExecutorService pool && pool.isShutdown();
+        return delegate instanceof ExecutorService pool && pool.isShutdown();
     }
 
     /// Runs the scheduled turn, unless another thread has claimed it.
     private void turn() {
-        if (!due.compareAndSet(true, false)) {
+        if (!turnScheduled.compareAndSet(true, false)) {
             return;
         }
         long began = System.nanoTime();
         do {
             run(tasks.remove());
-            if (waiting.decrementAndGet() == 0) {
+            if (pendingTasks.decrementAndGet() == 0) {
                 return;
             }
         } while (System.nanoTime() - began < TURN_NANOS);
-        handOver();
+        scheduleTurn();
     }
 
     /// Runs application code and logs whatever it throws. That includes checked exceptions, which other JVM
@@ -98,7 +98,7 @@ final class SerialExecutor implements Executor {
         } catch (Throwable e) {
             try {
                 LOG.log(System.Logger.Level.ERROR, "uncaught exception in a callback", e);
-            } catch (Throwable unsaid) {
+            } catch (Throwable ignored) {
                 // Logging can fail for lack of memory.
             }
         }

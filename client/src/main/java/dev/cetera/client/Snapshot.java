@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot extends InputStream {
     private static final int MAX_ATTEMPTS = 100;
 
-    private final BlockingQueue<Chunk> pieces = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Chunk> chunks = new LinkedBlockingQueue<>();
     private final CallInvoker calls;
     private volatile @Nullable StreamCall<SnapshotRequest, SnapshotResponse> stream;
     private volatile boolean canceled;
@@ -31,14 +31,14 @@ public final class Snapshot extends InputStream {
     private int attempts;
     private int logins;
     private ByteString current = ByteString.EMPTY;
-    private int at;
+    private int position;
     private volatile long remaining = -1;
     private volatile String storageVersion = "";
     private boolean ended;
 
     /// A chunk of data, or the end of the stream: normal, or with a failure.
     private record Chunk(
-            ByteString bytes, boolean last, @Nullable EtcdException why) {}
+            ByteString bytes, boolean last, @Nullable EtcdException error) {}
 
     private Snapshot(CallInvoker calls) {
         this.calls = calls;
@@ -46,11 +46,11 @@ public final class Snapshot extends InputStream {
 
     static Snapshot open(CallInvoker calls) {
         var snapshot = new Snapshot(calls);
-        snapshot.ask(null);
+        snapshot.openStream(null);
         return snapshot;
     }
 
-    private void ask(@Nullable StreamCall<?, ?> failed) {
+    private void openStream(@Nullable StreamCall<?, ?> failed) {
         attempts++;
         stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failed, new ResponseListener());
     }
@@ -84,7 +84,7 @@ public final class Snapshot extends InputStream {
 
     @Override
     public int read() {
-        return more() ? current.byteAt(at++) & 0xff : -1;
+        return fillBuffer() ? current.byteAt(position++) & 0xff : -1;
     }
 
     @Override
@@ -92,38 +92,38 @@ public final class Snapshot extends InputStream {
         if (length == 0) {
             return 0;
         }
-        if (!more()) {
+        if (!fillBuffer()) {
             return -1;
         }
-        int count = Math.min(length, current.size() - at);
-        current.substring(at, at + count).copyTo(into, offset);
-        at += count;
+        int count = Math.min(length, current.size() - position);
+        current.substring(position, position + count).copyTo(into, offset);
+        position += count;
         return count;
     }
 
-    private boolean more() {
-        while (at == current.size()) {
+    private boolean fillBuffer() {
+        while (position == current.size()) {
             if (canceled) {
                 throw new CanceledException(EtcdException.Fate.NOT_APPLIED);
             }
             if (ended) {
                 return false;
             }
-            Chunk piece;
+            Chunk chunk;
             try {
-                piece = pieces.take();
+                chunk = chunks.take();
             } catch (InterruptedException e) {
                 close();
                 Thread.currentThread().interrupt();
                 throw new CanceledException(EtcdException.Fate.NOT_APPLIED);
             }
-            if (piece.why != null) {
-                pieces.add(piece); // later reads fail in the same way
-                throw piece.why;
+            if (chunk.error != null) {
+                chunks.add(chunk); // later reads fail in the same way
+                throw chunk.error;
             }
-            ended = piece.last;
-            current = piece.bytes;
-            at = 0;
+            ended = chunk.last;
+            current = chunk.bytes;
+            position = 0;
             var from = stream;
             if (from != null) {
                 from.request(1);
@@ -150,28 +150,28 @@ public final class Snapshot extends InputStream {
         }
 
         @Override
-        public void message(StreamCall<SnapshotRequest, SnapshotResponse> from, SnapshotResponse answer) {
+        public void message(StreamCall<SnapshotRequest, SnapshotResponse> from, SnapshotResponse response) {
             begun = true;
-            remaining = answer.getRemainingBytes();
-            if (!answer.getVersion().isEmpty()) {
-                storageVersion = answer.getVersion();
+            remaining = response.getRemainingBytes();
+            if (!response.getVersion().isEmpty()) {
+                storageVersion = response.getVersion();
             }
-            pieces.add(new Chunk(answer.getBlob(), false, null));
+            chunks.add(new Chunk(response.getBlob(), false, null));
         }
 
         @Override
-        public void closed(StreamCall<SnapshotRequest, SnapshotResponse> gone, @Nullable CallFailure failure) {
+        public void closed(StreamCall<SnapshotRequest, SnapshotResponse> closedStream, @Nullable CallFailure failure) {
             if (failure == null) {
-                pieces.add(new Chunk(ByteString.EMPTY, true, null));
+                chunks.add(new Chunk(ByteString.EMPTY, true, null));
                 return;
             }
-            var why = EtcdException.from(failure);
-            boolean mayPass = why.code() == Code.UNAVAILABLE
+            var error = EtcdException.from(failure);
+            boolean retryable = error.code() == Code.UNAVAILABLE
                     || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
-            if (mayPass && !begun && attempts < MAX_ATTEMPTS && !canceled) {
-                ask(gone);
+            if (retryable && !begun && attempts < MAX_ATTEMPTS && !canceled) {
+                openStream(closedStream);
             } else {
-                pieces.add(new Chunk(ByteString.EMPTY, true, why));
+                chunks.add(new Chunk(ByteString.EMPTY, true, error));
             }
         }
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.Flow;
 public final class Watch {
     private final CallInvoker calls;
     private final Executor listeners;
-    private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> hubs = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> multiplexers = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
     /// Creates the service.
@@ -34,7 +34,7 @@ public final class Watch {
     /// busy the application is.
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener, Executor executor) {
         var delivery = new WatchListenerDispatcher(serial(executor), listener);
-        var watcher = new Watcher(hub(option), keys, option, delivery);
+        var watcher = new Watcher(multiplexer(option), keys, option, delivery);
         delivery.begin(watcher);
         return watcher;
     }
@@ -59,7 +59,7 @@ public final class Watch {
     /// Starts a watch like [#open], but does not block. Use it with an explicit start revision, or when unresponsive
     /// members must not delay the caller.
     public WatchIterator begin(KeyRange keys, WatchOption option) {
-        return new WatchIterator(signal -> started(new Watcher(hub(option), keys, option, signal)));
+        return new WatchIterator(signal -> started(new Watcher(multiplexer(option), keys, option, signal)));
     }
 
     /// Watches one key with the default options; see [#open(KeyRange, WatchOption)].
@@ -71,14 +71,14 @@ public final class Watch {
     /// no more batches than it requests (backpressure).
     public Flow.Publisher<WatchBatch> publisher(KeyRange keys, WatchOption option) {
         return subscriber -> new WatchSubscription(subscriber, serial(listeners))
-                .begin(signal -> started(new Watcher(hub(option), keys, option, signal)));
+                .begin(signal -> started(new Watcher(multiplexer(option), keys, option, signal)));
     }
 
     /// Asks the members for an immediate progress notification, which goes to each watch that has
     /// [WatchOption#withProgress]. A member ignores the request while one of the client's watches is catching up,
     /// as does etcd before 3.4. Releases before 3.4.25 and 3.5.8 may send the notification ahead of earlier events.
     public void requestProgress() {
-        hubs.values().forEach(WatchMultiplexer::requestProgress);
+        multiplexers.values().forEach(WatchMultiplexer::requestProgress);
     }
 
     /// Runs `task` later, or as soon as the client is closed.
@@ -95,19 +95,19 @@ public final class Watch {
         return watcher;
     }
 
-    private WatchMultiplexer hub(WatchOption option) {
-        var hub = hubs.computeIfAbsent(
+    private WatchMultiplexer multiplexer(WatchOption option) {
+        var multiplexer = multiplexers.computeIfAbsent(
                 option.leader(),
                 leader ->
                         new WatchMultiplexer(leader == WatchOption.Leader.REQUIRED ? calls.requiringLeader() : calls));
         if (closed) {
-            hub.close();
+            multiplexer.close();
         }
-        return hub;
+        return multiplexer;
     }
 
     void close() {
         closed = true;
-        hubs.values().forEach(WatchMultiplexer::close);
+        multiplexers.values().forEach(WatchMultiplexer::close);
     }
 }

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /// ```
 public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition news = lock.newCondition();
+    private final Condition changed = lock.newCondition();
     private final Watcher watcher;
-    private @Nullable WatchBatch ahead;
+    private @Nullable WatchBatch buffered;
 
-    WatchIterator(Function<Runnable, Watcher> maker) {
-        this.watcher = maker.apply(this::signal);
+    WatchIterator(Function<Runnable, Watcher> factory) {
+        this.watcher = factory.apply(this::signal);
     }
 
     Watching watching() {
@@ -36,7 +36,7 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
     private void signal() {
         lock.lock();
         try {
-            news.signalAll();
+            changed.signalAll();
         } finally {
             lock.unlock();
         }
@@ -49,14 +49,14 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
     public boolean hasNext() {
         lock.lock();
         try {
-            while (ahead == null) {
-                var batch = taken();
+            while (buffered == null) {
+                var batch = pollOrThrow();
                 if (batch == null && watcher.released()) {
                     return false;
                 }
-                ahead = batch;
-                if (ahead == null) {
-                    news.await();
+                buffered = batch;
+                if (buffered == null) {
+                    changed.await();
                 }
             }
             return true;
@@ -72,11 +72,11 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
     public WatchBatch next() {
         lock.lock();
         try {
-            if (!hasNext() || ahead == null) {
+            if (!hasNext() || buffered == null) {
                 throw new NoSuchElementException("the watch is closed");
             }
-            var batch = ahead;
-            ahead = null;
+            var batch = buffered;
+            buffered = null;
             return batch;
         } finally {
             lock.unlock();
@@ -88,17 +88,17 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         long left = limit.toNanos();
         lock.lock();
         try {
-            while (ahead == null) {
-                ahead = taken();
-                if (ahead == null) {
+            while (buffered == null) {
+                buffered = pollOrThrow();
+                if (buffered == null) {
                     if (left <= 0 || watcher.released()) {
                         return Optional.empty();
                     }
-                    left = news.awaitNanos(left);
+                    left = changed.awaitNanos(left);
                 }
             }
-            var batch = ahead;
-            ahead = null;
+            var batch = buffered;
+            buffered = null;
             return Optional.of(batch);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -109,7 +109,7 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
     }
 
     /// Returns the next batch without blocking, or null. Throws if the watch has terminated and no batch remains.
-    private @Nullable WatchBatch taken() {
+    private @Nullable WatchBatch pollOrThrow() {
         var batch = watcher.poll();
         if (batch == null) {
             var end = watcher.end();

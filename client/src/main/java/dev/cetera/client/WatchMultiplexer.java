@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 /// Confined to its serial executor, except for the methods that submit work to it.
 final class WatchMultiplexer {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long LAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /// The backoff after a failure that is likely to recur: a rejected token, an overloaded member, or a response
     /// that did not fit in memory.
     private static final long LONG_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /// The errors of etcd 3.4 and later for a token that predates a change of users or roles, or the enabling of
     /// authentication.
-    private static final List<String> OLD_TOKENS =
+    private static final List<String> STALE_TOKEN_ERRORS =
             List.of("etcdserver: revision of auth store is old", Refusal.USER_EMPTY.text());
 
     /// The watch ID in the response to a progress request.
@@ -47,13 +47,13 @@ final class WatchMultiplexer {
 
     private final Set<Watcher> watchers = new LinkedHashSet<>();
     private final Map<Long, Watcher> byId = new HashMap<>();
-    private final Deque<Watcher> wanted = new ArrayDeque<>();
-    private @Nullable Watcher making;
+    private final Deque<Watcher> pendingCreates = new ArrayDeque<>();
+    private @Nullable Watcher creating;
     private @Nullable StreamCall<WatchRequest, WatchResponse> stream;
     private @Nullable StreamCall<?, ?> failed;
     private boolean open;
     /// A progress request waits until all watches are created, so that its response reaches them too.
-    private boolean progressWanted;
+    private boolean progressRequested;
 
     private boolean pausing;
     private boolean closed;
@@ -70,7 +70,7 @@ final class WatchMultiplexer {
                 watcher.end(new ClosedException(EtcdException.Fate.NOT_APPLIED));
             } else if (!watcher.released()) {
                 watchers.add(watcher);
-                want(watcher);
+                enqueueCreate(watcher);
             }
         });
     }
@@ -78,8 +78,8 @@ final class WatchMultiplexer {
     void remove(Watcher watcher) {
         serial.execute(() -> {
             if (watchers.remove(watcher)) {
-                wanted.remove(watcher);
-                takeOff(watcher);
+                pendingCreates.remove(watcher);
+                cancelWatch(watcher);
                 if (watchers.isEmpty() && stream != null) {
                     stream.cancel();
                 }
@@ -88,18 +88,21 @@ final class WatchMultiplexer {
     }
 
     /// Resumes a paused watch whose consumer has caught up.
-    void readmit(Watcher watcher) {
+    void resume(Watcher watcher) {
         serial.execute(() -> {
-            if (watchers.contains(watcher) && watcher.id() < 0 && watcher != making && !wanted.contains(watcher)) {
-                want(watcher);
+            if (watchers.contains(watcher)
+                    && watcher.id() < 0
+                    && watcher != creating
+                    && !pendingCreates.contains(watcher)) {
+                enqueueCreate(watcher);
             }
         });
     }
 
     void requestProgress() {
         serial.execute(() -> {
-            progressWanted = true;
-            makeNext();
+            progressRequested = true;
+            sendNextRequest();
         });
     }
 
@@ -120,38 +123,38 @@ final class WatchMultiplexer {
 
     // Serial executor only
 
-    private void want(Watcher watcher) {
-        wanted.add(watcher);
+    private void enqueueCreate(Watcher watcher) {
+        pendingCreates.add(watcher);
         if (stream == null) {
             if (!pausing) {
                 stream = calls.open(WatchGrpc.getWatchMethod(), failed, new ResponseListener());
             }
         } else {
-            makeNext();
+            sendNextRequest();
         }
     }
 
-    private void makeNext() {
-        if (!open || making != null || stream == null) {
+    private void sendNextRequest() {
+        if (!open || creating != null || stream == null) {
             return;
         }
-        var next = wanted.poll();
+        var next = pendingCreates.poll();
         if (next != null) {
-            making = next;
+            creating = next;
             stream.send(
                     WatchRequest.newBuilder().setCreateRequest(next.request()).build());
-        } else if (progressWanted) {
-            progressWanted = false;
+        } else if (progressRequested) {
+            progressRequested = false;
             stream.send(WatchRequest.newBuilder()
                     .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                     .build());
         }
     }
 
-    private void takeOff(Watcher watcher) {
+    private void cancelWatch(Watcher watcher) {
         long id = watcher.id();
         if (id >= 0 && byId.remove(id, watcher)) {
-            watcher.forgotten();
+            watcher.detach();
             cancelOnMember(id);
         }
     }
@@ -166,9 +169,9 @@ final class WatchMultiplexer {
 
     /// Handles a response and requests the next. If handling fails, it cancels the stream, so that the watches
     /// resume and receive the lost events again.
-    private void take(StreamCall<?, ?> from, WatchResponse answer) {
+    private void receive(StreamCall<?, ?> from, WatchResponse response) {
         try {
-            message(answer);
+            message(response);
             from.request(1);
         } catch (Throwable e) {
             pauseNanos = LONG_PAUSE_NANOS;
@@ -177,36 +180,37 @@ final class WatchMultiplexer {
         }
     }
 
-    private void message(WatchResponse answer) {
+    private void message(WatchResponse response) {
         pauseNanos = FIRST_PAUSE_NANOS;
-        if (answer.getCreated()) {
-            made(answer);
+        if (response.getCreated()) {
+            handleCreated(response);
             return;
         }
-        if (answer.getWatchId() == ALL_WATCHES && !answer.getCanceled()) {
+        if (response.getWatchId() == ALL_WATCHES && !response.getCanceled()) {
             for (var each : List.copyOf(byId.values())) {
-                if (each.requestedProgress(Protos.header(answer.getHeader()))) {
+                if (each.requestedProgress(Protos.header(response.getHeader()))) {
                     pause(each);
                 }
             }
             return;
         }
-        var watcher = byId.get(answer.getWatchId());
+        var watcher = byId.get(response.getWatchId());
         if (watcher == null) {
             return; // the response was in flight when the watch was canceled
         }
-        if (answer.getCanceled()) {
-            byId.remove(answer.getWatchId());
-            watcher.forgotten();
-            canceled(watcher, answer);
+        if (response.getCanceled()) {
+            byId.remove(response.getWatchId());
+            watcher.detach();
+            handleCanceled(watcher, response);
             return;
         }
-        var header = Protos.header(answer.getHeader());
+        var header = Protos.header(response.getHeader());
         boolean full;
-        if (answer.getEventsCount() > 0 || answer.getFragment()) {
-            var events =
-                    answer.getEventsList().stream().map(WatchMultiplexer::event).toList();
-            full = watcher.take(header, events, answer.getSerializedSize(), answer.getFragment());
+        if (response.getEventsCount() > 0 || response.getFragment()) {
+            var events = response.getEventsList().stream()
+                    .map(WatchMultiplexer::event)
+                    .toList();
+            full = watcher.receive(header, events, response.getSerializedSize(), response.getFragment());
         } else {
             full = watcher.progress(header);
         }
@@ -217,38 +221,38 @@ final class WatchMultiplexer {
 
     /// Cancels a watch on the member until its consumer has caught up.
     private void pause(Watcher watcher) {
-        takeOff(watcher);
-        if (watcher.caughtUpMeanwhile()) {
-            want(watcher);
+        cancelWatch(watcher);
+        if (watcher.resumeIfCaughtUp()) {
+            enqueueCreate(watcher);
         }
     }
 
-    private void made(WatchResponse answer) {
-        var watcher = making;
-        making = null;
+    private void handleCreated(WatchResponse response) {
+        var watcher = creating;
+        creating = null;
         if (watcher != null) {
-            if (answer.getCanceled() || answer.getWatchId() < 0) {
+            if (response.getCanceled() || response.getWatchId() < 0) {
                 if (watchers.contains(watcher)) {
-                    canceled(watcher, answer);
+                    handleCanceled(watcher, response);
                 }
             } else if (watchers.contains(watcher)) {
-                byId.put(answer.getWatchId(), watcher);
-                watcher.created(answer.getWatchId(), Protos.header(answer.getHeader()));
+                byId.put(response.getWatchId(), watcher);
+                watcher.created(response.getWatchId(), Protos.header(response.getHeader()));
             } else {
-                cancelOnMember(answer.getWatchId()); // closed while it was being created
+                cancelOnMember(response.getWatchId()); // closed while it was being created
             }
         }
-        makeNext();
+        sendNextRequest();
     }
 
     /// Handles the cancellation of a watch by the member.
-    private void canceled(Watcher watcher, WatchResponse answer) {
-        var reason = answer.getCancelReason(); // the error text follows a gRPC status prefix
-        if (answer.getCompactRevision() != 0) {
-            end(watcher, new CompactedException(answer.getCompactRevision(), Protos.header(answer.getHeader())));
-        } else if (isForItsToken(watcher, reason)) {
+    private void handleCanceled(Watcher watcher, WatchResponse response) {
+        var reason = response.getCancelReason(); // the error text follows a gRPC status prefix
+        if (response.getCompactRevision() != 0) {
+            end(watcher, new CompactedException(response.getCompactRevision(), Protos.header(response.getHeader())));
+        } else if (isTokenRejection(watcher, reason)) {
             // A new stream is needed to send a new token.
-            wanted.add(watcher);
+            pendingCreates.add(watcher);
             pauseNanos = LONG_PAUSE_NANOS;
             if (stream != null) {
                 calls.transport().renewToken();
@@ -262,47 +266,46 @@ final class WatchMultiplexer {
     }
 
     /// Returns whether a watch may have been rejected only because of the token of its stream.
-    private boolean isForItsToken(Watcher watcher, String reason) {
+    private boolean isTokenRejection(Watcher watcher, String reason) {
         return reason.endsWith(Refusal.INVALID_TOKEN.text())
                 || (calls.transport().hasLogin()
-                        && (OLD_TOKENS.stream().anyMatch(reason::endsWith)
-                                || (reason.endsWith(Refusal.PERMISSION_DENIED.text())
-                                        && watcher.mayBeDeniedForItsToken())));
+                        && (STALE_TOKEN_ERRORS.stream().anyMatch(reason::endsWith)
+                                || (reason.endsWith(Refusal.PERMISSION_DENIED.text()) && watcher.recordDenial())));
     }
 
-    private void end(Watcher watcher, EtcdException why) {
+    private void end(Watcher watcher, EtcdException cause) {
         watchers.remove(watcher);
-        watcher.end(why);
+        watcher.end(cause);
     }
 
-    private void endAll(EtcdException why) {
-        wanted.clear();
+    private void endAll(EtcdException cause) {
+        pendingCreates.clear();
         byId.clear();
-        making = null;
+        creating = null;
         for (var watcher : new ArrayList<>(watchers)) {
-            watcher.forgotten();
-            end(watcher, why);
+            watcher.detach();
+            end(watcher, cause);
         }
     }
 
-    private void ended(StreamCall<?, ?> gone, @Nullable CallFailure failure) {
-        if (stream != gone) {
+    private void handleClose(StreamCall<?, ?> closedStream, @Nullable CallFailure failure) {
+        if (stream != closedStream) {
             return;
         }
         stream = null;
         open = false;
-        failed = gone;
-        making = null;
+        failed = closedStream;
+        creating = null;
         byId.clear();
-        wanted.clear();
+        pendingCreates.clear();
         if (failure != null && isFinal(failure)) {
             endAll(EtcdException.from(failure));
             return;
         }
         for (var watcher : watchers) {
-            watcher.forgotten();
-            if (!watcher.heldBack()) {
-                wanted.add(watcher);
+            watcher.detach();
+            if (!watcher.paused()) {
+                pendingCreates.add(watcher);
             }
         }
         if (failure != null
@@ -312,13 +315,13 @@ final class WatchMultiplexer {
         }
         pausing = true;
         long pause = pauseNanos;
-        pauseNanos = Math.min(pauseNanos * 5 / 4 + 1, LAST_PAUSE_NANOS);
-        calls.transport().afterPause(() -> serial.execute(this::openAgain), pause);
+        pauseNanos = Math.min(pauseNanos * 5 / 4 + 1, MAX_PAUSE_NANOS);
+        calls.transport().afterPause(() -> serial.execute(this::reopen), pause);
     }
 
-    private void openAgain() {
+    private void reopen() {
         pausing = false;
-        if (stream == null && !wanted.isEmpty() && !closed) {
+        if (stream == null && !pendingCreates.isEmpty() && !closed) {
             stream = calls.open(WatchGrpc.getWatchMethod(), failed, new ResponseListener());
         }
     }
@@ -333,10 +336,10 @@ final class WatchMultiplexer {
     }
 
     private static boolean isRefusal(CallFailure failure) {
-        var why = EtcdException.from(failure);
-        return switch (why.code()) {
-            case UNAUTHENTICATED -> !why.text().equals(Refusal.INVALID_TOKEN.text());
-            case RESOURCE_EXHAUSTED -> !why.mayPass();
+        var cause = EtcdException.from(failure);
+        return switch (cause.code()) {
+            case UNAUTHENTICATED -> !cause.text().equals(Refusal.INVALID_TOKEN.text());
+            case RESOURCE_EXHAUSTED -> !cause.mayPass();
             case PERMISSION_DENIED, INVALID_ARGUMENT, FAILED_PRECONDITION, UNIMPLEMENTED, NOT_FOUND, OUT_OF_RANGE ->
                 true;
             default -> false;
@@ -360,24 +363,24 @@ final class WatchMultiplexer {
                     if (watchers.isEmpty()) {
                         opened.cancel();
                     } else {
-                        makeNext();
+                        sendNextRequest();
                     }
                 }
             });
         }
 
         @Override
-        public void message(StreamCall<WatchRequest, WatchResponse> from, WatchResponse answer) {
+        public void message(StreamCall<WatchRequest, WatchResponse> from, WatchResponse response) {
             serial.execute(() -> {
                 if (stream == from) {
-                    take(from, answer);
+                    receive(from, response);
                 }
             });
         }
 
         @Override
-        public void closed(StreamCall<WatchRequest, WatchResponse> gone, @Nullable CallFailure failure) {
-            serial.execute(() -> ended(gone, failure));
+        public void closed(StreamCall<WatchRequest, WatchResponse> closedStream, @Nullable CallFailure failure) {
+            serial.execute(() -> handleClose(closedStream, failure));
         }
     }
 }

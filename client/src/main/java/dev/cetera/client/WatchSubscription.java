@@ -19,12 +19,12 @@ final class WatchSubscription implements Flow.Subscription {
         this.serial = serial;
     }
 
-    void begin(Function<Runnable, Watcher> maker) {
+    void begin(Function<Runnable, Watcher> factory) {
         serial.execute(() -> {
             subscriber.onSubscribe(this);
             subscribed = true;
             if (!canceled) {
-                watcher = maker.apply(() -> serial.execute(this::deliver));
+                watcher = factory.apply(() -> serial.execute(this::deliver));
                 deliver();
             }
         });
@@ -74,11 +74,11 @@ final class WatchSubscription implements Flow.Subscription {
         serial.execute(this::deliver);
     }
 
-    private void fail(RuntimeException why) {
+    private void fail(RuntimeException cause) {
         if (!ended && !canceled) {
             ended = true;
             release();
-            subscriber.onError(why);
+            subscriber.onError(cause);
         }
     }
 

@@ -23,7 +23,7 @@ final class Watcher implements Watching {
     /// The estimated memory of a batch besides its keys and values.
     private static final long BATCH_BYTES = 256;
 
-    private final WatchMultiplexer hub;
+    private final WatchMultiplexer multiplexer;
     private final KeyRange keys;
     private final WatchOption option;
     private final Runnable signal;
@@ -31,15 +31,15 @@ final class Watcher implements Watching {
     private final AtomicLong queuedBytes = new AtomicLong();
     private final CompletableFuture<Header> created = new CompletableFuture<>();
     private volatile boolean released;
-    private volatile boolean heldBack;
+    private volatile boolean paused;
     private volatile @Nullable EtcdException end;
 
     // Multiplexer's serial executor only
     private long nextRevision;
     private long id = -1;
     private boolean deniedBefore;
-    private final List<WatchEvent> pieces = new ArrayList<>();
-    private long pieceBytes;
+    private final List<WatchEvent> fragments = new ArrayList<>();
+    private long fragmentBytes;
     /// The number of signals still owed for batches and for the end. A signal can fail for lack of memory.
     private int unsignaled;
 
@@ -48,8 +48,8 @@ final class Watcher implements Watching {
     /// Creates a watcher that has not started.
     ///
     /// @param signal runs on any thread, once for each batch that [#poll] can return and once for the [#end]
-    Watcher(WatchMultiplexer hub, KeyRange keys, WatchOption option, Runnable signal) {
-        this.hub = hub;
+    Watcher(WatchMultiplexer multiplexer, KeyRange keys, WatchOption option, Runnable signal) {
+        this.multiplexer = multiplexer;
         this.keys = keys;
         this.option = option;
         this.signal = signal;
@@ -57,7 +57,7 @@ final class Watcher implements Watching {
     }
 
     void begin() {
-        hub.add(this);
+        multiplexer.add(this);
     }
 
     @Override
@@ -68,9 +68,9 @@ final class Watcher implements Watching {
     @Override
     public void close() {
         released = true;
-        hub.remove(this);
-        var why = end; // a listener may close the watch before `created` has failed with this cause
-        created.completeExceptionally(why == null ? new CanceledException(EtcdException.Fate.NOT_APPLIED) : why);
+        multiplexer.remove(this);
+        var cause = end; // a listener may close the watch before `created` has failed with this cause
+        created.completeExceptionally(cause == null ? new CanceledException(EtcdException.Fate.NOT_APPLIED) : cause);
     }
 
     boolean released() {
@@ -85,9 +85,9 @@ final class Watcher implements Watching {
             return null;
         }
         long left = queuedBytes.addAndGet(-next.bytes);
-        if (heldBack && left <= LOW_BYTES) {
-            heldBack = false;
-            hub.readmit(this);
+        if (paused && left <= LOW_BYTES) {
+            paused = false;
+            multiplexer.resume(this);
         }
         return next.batch;
     }
@@ -123,48 +123,48 @@ final class Watcher implements Watching {
 
     void created(long newId, Header header) {
         id = newId;
-        pieces.clear();
-        pieceBytes = 0;
+        fragments.clear();
+        fragmentBytes = 0;
         if (nextRevision == 0) {
             nextRevision = header.revision() + 1;
         }
         deniedBefore = false;
         signal();
-        hub.executor().execute(() -> created.complete(header));
+        multiplexer.executor().execute(() -> created.complete(header));
     }
 
     /// Returns whether this is the first denial since the watch was last created. etcd 3.3 reports "permission
     /// denied" for an unknown token, for example after a restart, so the first denial is retried with a new token.
-    boolean mayBeDeniedForItsToken() {
+    boolean recordDenial() {
         boolean first = !deniedBefore;
         deniedBefore = true;
         return first;
     }
 
     /// Resets the state after the watch has ceased to exist on the member.
-    void forgotten() {
+    void detach() {
         id = -1;
-        pieces.clear();
-        pieceBytes = 0;
+        fragments.clear();
+        fragmentBytes = 0;
     }
 
     /// Queues events, skipping those that a resumed watch has already received. Returns whether the watch must be
     /// paused.
-    boolean take(Header header, List<WatchEvent> events, long bytes, boolean more) {
+    boolean receive(Header header, List<WatchEvent> events, long bytes, boolean more) {
         for (var event : events) {
             if (event.revision() >= nextRevision) {
-                pieces.add(event);
+                fragments.add(event);
             }
         }
-        pieceBytes += bytes;
-        if (more || pieces.isEmpty()) {
+        fragmentBytes += bytes;
+        if (more || fragments.isEmpty()) {
             return false;
         }
-        var batch = new WatchBatch(header, pieces);
-        long next = pieces.get(pieces.size() - 1).revision() + 1;
-        long cost = pieceBytes + BATCH_BYTES;
-        pieces.clear();
-        pieceBytes = 0;
+        var batch = new WatchBatch(header, fragments);
+        long next = fragments.get(fragments.size() - 1).revision() + 1;
+        long cost = fragmentBytes + BATCH_BYTES;
+        fragments.clear();
+        fragmentBytes = 0;
         return offer(batch, cost, next);
     }
 
@@ -178,7 +178,7 @@ final class Watcher implements Watching {
     /// before they have sent all events, which a resumed watch would then skip.
     boolean requestedProgress(Header header) {
         return option.progress() == WatchOption.Progress.TOLD
-                && pieces.isEmpty()
+                && fragments.isEmpty()
                 && offer(new WatchBatch(header, List.of()), BATCH_BYTES, nextRevision);
     }
 
@@ -193,7 +193,7 @@ final class Watcher implements Watching {
         nextRevision = next;
         boolean full = queuedBytes.addAndGet(bytes) > HIGH_BYTES;
         if (full) {
-            heldBack = true;
+            paused = true;
         }
         unsignaled++;
         signal();
@@ -208,21 +208,21 @@ final class Watcher implements Watching {
 
     /// Clears the pause and returns true if the consumer caught up while the watch was being paused. No later poll
     /// would resume it then.
-    boolean caughtUpMeanwhile() {
-        if (heldBack && queuedBytes.get() <= LOW_BYTES) {
-            heldBack = false;
+    boolean resumeIfCaughtUp() {
+        if (paused && queuedBytes.get() <= LOW_BYTES) {
+            paused = false;
             return true;
         }
         return false;
     }
 
-    boolean heldBack() {
-        return heldBack;
+    boolean paused() {
+        return paused;
     }
 
-    void end(EtcdException why) {
-        end = why;
-        hub.executor().execute(() -> created.completeExceptionally(why));
+    void end(EtcdException cause) {
+        end = cause;
+        multiplexer.executor().execute(() -> created.completeExceptionally(cause));
         unsignaled++;
         signal();
     }

@@ -62,11 +62,12 @@ public final class DistributedQueue {
                 return new PollResult(Optional.empty(), found.header().revision());
             }
             var item = found.first().get();
-            var mine = client.kv()
+            var deletion = client.kv()
                     .commit(Txn.when(Compare.modRevision(item.key()).equalTo(item.modRevision()))
                             .then(Op.delete(item.key())));
-            if (mine.succeeded()) {
-                return new PollResult(Optional.of(item.value()), mine.header().revision());
+            if (deletion.succeeded()) {
+                return new PollResult(
+                        Optional.of(item.value()), deletion.header().revision());
             }
         }
     }

@@ -37,14 +37,14 @@ public final class DoubleBarrier {
     public void enter() {
         WaiterKey.await(session.waiterLeases().ended()); // a key that is still being removed must not count
         var deadline = SessionDeadline.of(session);
-        var mine = WaiterKey.take(deadline, waiters, Value.EMPTY);
+        var ownKey = WaiterKey.take(deadline, waiters, Value.EMPTY);
         try {
             awaitAll(deadline);
         } catch (RuntimeException e) {
-            mine.leaveLater();
+            ownKey.leaveLater();
             throw e;
         }
-        waiter = mine;
+        waiter = ownKey;
     }
 
     private void awaitAll(SessionDeadline deadline) {
@@ -63,11 +63,11 @@ public final class DoubleBarrier {
 
     /// Blocks until all participants have left. Returns immediately if the caller has not entered.
     public void leave() {
-        var mine = waiter;
-        if (mine == null) {
+        var ownKey = waiter;
+        if (ownKey == null) {
             return;
         }
-        mine.leave();
+        ownKey.leave();
         waiter = null;
         KeyWaits.awaitNone(session.client(), KeyRange.prefix(waiters));
         session.client().kv().delete(ready);

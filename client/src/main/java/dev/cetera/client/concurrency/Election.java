@@ -51,9 +51,9 @@ public final class Election {
     public KeyView observe(Client client, Consumer<KeyValue> listener) {
         var view = client.view(KeyRange.prefix(queue));
         var observer = new Observer(view, listener);
-        view.onChange(changes -> observer.look());
+        view.onChange(changes -> observer.update());
         try {
-            observer.look();
+            observer.update();
         } catch (Throwable e) {
             view.close(); // the caller never receives the view
             throw e;
@@ -75,7 +75,7 @@ public final class Election {
             this.listener = listener;
         }
 
-        private void look() {
+        private void update() {
             lock.lock();
             try {
                 var now = view.all().stream()
@@ -136,13 +136,13 @@ public final class Election {
                 var txn = Txn.when(Compare.modRevision(key).equalTo(written))
                         .then(put)
                         .otherwise(Op.get(key));
-                var answer = SessionDeadline.of(session)
-                        .insist(limit -> session.client().kv().within(limit).commit(txn));
-                if (answer.succeeded()) {
-                    written = answer.header().revision();
+                var response = SessionDeadline.of(session)
+                        .retry(limit -> session.client().kv().within(limit).commit(txn));
+                if (response.succeeded()) {
+                    written = response.header().revision();
                     return;
                 }
-                var now = answer.get(0)
+                var now = response.get(0)
                         .first()
                         .filter(kv -> kv.createRevision() == waiter.number())
                         .orElseThrow(() -> new ClientException(ClientException.Reason.ELECTION_NOT_LEADER));

@@ -45,8 +45,8 @@ public final class Session implements AutoCloseable {
     /// @param ttl how long other clients wait after this process dies; [#DEFAULT_TTL] if zero or negative, as in
     ///     etcd's Go client
     public static Session open(Client client, Duration ttl) {
-        var lasting = orDefault(ttl);
-        return new Session(client, lasting, client.lease().hold(lasting, why -> {}));
+        var effectiveTtl = orDefault(ttl);
+        return new Session(client, effectiveTtl, client.lease().hold(effectiveTtl, why -> {}));
     }
 
     /// Opens a session on an existing lease.
@@ -73,12 +73,12 @@ public final class Session implements AutoCloseable {
     /// Returns whether the session can be relied on, according to the local clock. It becomes false before the cluster
     /// gives anything that the session holds to another client.
     public boolean isAlive() {
-        return stands() && waiterLeases.areAlive();
+        return isOwnLeaseAlive() && waiterLeases.areAlive();
     }
 
     /// A constant-time variant of [#isAlive] that ignores the waiter leases, for waiters that check their own. The
     /// loss of another waiter's lease ends the session slightly later.
-    boolean stands() {
+    boolean isOwnLeaseAlive() {
         return !lost.isDone() && lease.isAlive();
     }
 
@@ -110,7 +110,7 @@ public final class Session implements AutoCloseable {
     public void close() {
         boolean reliable = isAlive(); // the clock detects a loss before `lost` completes
         lease.close();
-        var gone = waiterLeases.close();
+        var revoked = waiterLeases.close();
         if (!reliable) {
             // Probably no member is reachable, and the caller must be free to react to the loss now.
             var unused = waiterLeases.end(lease);
@@ -126,7 +126,7 @@ public final class Session implements AutoCloseable {
             var unused = waiterLeases.end(lease); // this thread must not block, so revoke in the background
             throw e;
         }
-        WaiterKey.await(gone);
+        WaiterKey.await(revoked);
     }
 
     WaiterLeasePool waiterLeases() {

@@ -29,7 +29,7 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
     /// @throws ClientException if the session is lost
     /// @throws DeadlineException if the deadline has expired
     Duration left(long mostNanos) {
-        if (!session.stands()) {
+        if (!session.isOwnLeaseAlive()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
         long left = limitNanos - (System.nanoTime() - beganNanos);
@@ -40,7 +40,7 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
     }
 
     /// Retries `work` until it succeeds or fails permanently. Its argument is the timeout of the attempt.
-    <T> T insist(Function<Duration, T> work) {
+    <T> T retry(Function<Duration, T> work) {
         while (true) {
             var left = left(REQUEST_NANOS);
             try {

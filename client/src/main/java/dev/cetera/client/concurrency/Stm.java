@@ -69,15 +69,15 @@ public final class Stm {
     /// @throws dev.cetera.client.EtcdException if a request fails; if its fate is unknown, the transaction may have
     ///     committed
     public static TxnResponse run(Client client, Isolation isolation, Consumer<Stm> code) {
-        Map<Key, GetResponse> ahead = Map.of();
+        Map<Key, GetResponse> prefetch = Map.of();
         while (true) {
-            var stm = new Stm(client, isolation, ahead);
+            var stm = new Stm(client, isolation, prefetch);
             code.accept(stm);
-            var answer = stm.commit();
-            if (answer.succeeded()) {
-                return answer;
+            var response = stm.commit();
+            if (response.succeeded()) {
+                return response;
             }
-            ahead = stm.readAgain(answer);
+            prefetch = stm.prefetchedReads(response);
         }
     }
 
@@ -112,7 +112,7 @@ public final class Stm {
         writes.put(key, Optional.empty());
     }
 
-    private boolean oneMoment() {
+    private boolean readsAtOneRevision() {
         return isolation == Isolation.SERIALIZABLE || isolation == Isolation.SERIALIZABLE_SNAPSHOT;
     }
 
@@ -127,11 +127,11 @@ public final class Stm {
     }
 
     private GetResponse fetch(Key key) {
-        var ahead = prefetched.get(key);
-        if (ahead != null) {
-            return ahead;
+        var prefetch = prefetched.get(key);
+        if (prefetch != null) {
+            return prefetch;
         }
-        if (oneMoment() && (!reads.isEmpty() || !prefetched.isEmpty())) {
+        if (readsAtOneRevision() && (!reads.isEmpty() || !prefetched.isEmpty())) {
             return client.kv().get(KeyRange.of(key), GetOption.DEFAULTS.withRevision(firstRevision));
         }
         return client.kv().get(key);
@@ -150,20 +150,20 @@ public final class Stm {
         writes.forEach((key, value) ->
                 success.add(value.<Op>map(content -> Op.put(key, content)).orElseGet(() -> Op.delete(key))));
         List<Op> failure = new ArrayList<>();
-        if (oneMoment()) {
+        if (readsAtOneRevision()) {
             reads.keySet().forEach(key -> failure.add(Op.get(key)));
         }
         return client.kv().commit(new Txn(compares, success, failure));
     }
 
     /// Returns the reads of a failed commit, all at one revision, to prefetch them for the next run.
-    private Map<Key, GetResponse> readAgain(TxnResponse refused) {
+    private Map<Key, GetResponse> prefetchedReads(TxnResponse failedCommit) {
         var fresh = new HashMap<Key, GetResponse>();
         int index = 0;
-        if (!refused.responses().isEmpty()) {
+        if (!failedCommit.responses().isEmpty()) {
             for (var key : reads.keySet()) {
-                var read = refused.get(index++);
-                fresh.put(key, new GetResponse(refused.header(), read.kvs(), read.more(), read.count()));
+                var read = failedCommit.get(index++);
+                fresh.put(key, new GetResponse(failedCommit.header(), read.kvs(), read.more(), read.count()));
             }
         }
         return fresh;

@@ -37,24 +37,24 @@ final class WaiterKey {
     /// The longest time until a waiter notices that its session is lost.
     static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /// The interval at which the queue is read again, even without a watch event.
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Session session;
     private final KeepAlive lease;
     private final Key key;
     private final long number;
-    private final boolean mayComeAgain;
+    private final boolean putInDoubt;
     private final AtomicBoolean left = new AtomicBoolean();
 
     /// Creates a handle to an existing key.
     ///
-    /// @param mayComeAgain whether an abandoned put of the key may still be applied
-    private WaiterKey(Session session, KeepAlive lease, Key key, long number, boolean mayComeAgain) {
+    /// @param putInDoubt whether an abandoned put of the key may still be applied
+    private WaiterKey(Session session, KeepAlive lease, Key key, long number, boolean putInDoubt) {
         this.session = session;
         this.lease = lease;
         this.key = key;
         this.number = number;
-        this.mayComeAgain = mayComeAgain;
+        this.putInDoubt = putInDoubt;
     }
 
     /// Creates a key at the end of a queue.
@@ -63,13 +63,13 @@ final class WaiterKey {
     static WaiterKey take(SessionDeadline deadline, Key queue, Value value) {
         var leases = deadline.session().waiterLeases();
         try {
-            return take(deadline, deadline.insist(leases::take), queue, value);
+            return take(deadline, deadline.retry(leases::take), queue, value);
         } catch (RefusedException e) {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
                 throw e;
             }
             // Another client has revoked a pooled lease.
-            return take(deadline, deadline.insist(leases::fresh), queue, value);
+            return take(deadline, deadline.retry(leases::fresh), queue, value);
         }
     }
 
@@ -78,20 +78,20 @@ final class WaiterKey {
         var key = queue.plus(Long.toHexString(lease.leaseId()));
         var put = Op.put(key, value, PutOption.DEFAULTS.withLease(lease.leaseId()));
         var txn = Txn.when(Compare.missing(key)).then(put).otherwise(Op.get(key));
-        var doubt = new AtomicBoolean();
+        var inDoubt = new AtomicBoolean();
         try {
-            var answer = deadline.insist(limit -> {
+            var response = deadline.retry(limit -> {
                 try {
                     return session.client().kv().within(limit).commit(txn);
                 } catch (EtcdException e) {
-                    doubt.compareAndSet(false, e.fate() == EtcdException.Fate.UNKNOWN);
+                    inDoubt.compareAndSet(false, e.fate() == EtcdException.Fate.UNKNOWN);
                     throw e;
                 }
             });
-            long number = answer.succeeded()
-                    ? answer.header().revision()
-                    : answer.get(0).first().orElseThrow().createRevision();
-            return new WaiterKey(session, lease, key, number, doubt.get());
+            long number = response.succeeded()
+                    ? response.header().revision()
+                    : response.get(0).first().orElseThrow().createRevision();
+            return new WaiterKey(session, lease, key, number, inDoubt.get());
         } catch (RuntimeException e) {
             // The key may have been created anyway, and would block all later waiters.
             var unused = session.waiterLeases().end(lease);
@@ -121,7 +121,7 @@ final class WaiterKey {
 
     /// Returns whether the key can be relied on, according to the local clock.
     boolean isAlive() {
-        return session.stands() && lease.isAlive();
+        return session.isOwnLeaseAlive() && lease.isAlive();
     }
 
     /// Returns a condition that holds while this key exists with its original create revision.
@@ -136,14 +136,14 @@ final class WaiterKey {
         if (predecessor(before, deadline).isPresent()) {
             return false;
         }
-        requireKept(deadline);
+        requireOwnKey(deadline);
         return true;
     }
 
     /// Verifies that this key still exists after the check for predecessors. If it was deleted, other waiters may
     /// have had their turn since.
-    private void requireKept(SessionDeadline deadline) {
-        var own = deadline.insist(limit -> kv(limit).get(key));
+    private void requireOwnKey(SessionDeadline deadline) {
+        var own = deadline.retry(limit -> kv(limit).get(key));
         if (own.first().filter(kv -> kv.createRevision() == number).isEmpty() || !isAlive()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
@@ -151,9 +151,9 @@ final class WaiterKey {
 
     private Optional<Predecessor> predecessor(KeyRange before, SessionDeadline deadline) {
         var option = GetOption.lastBy(SortTarget.CREATE_REVISION).withCreateRevisions(0, number - 1);
-        var answer = deadline.insist(limit -> kv(limit).get(before, option));
-        return answer.first()
-                .map(kv -> new Predecessor(kv.key(), answer.header().revision()));
+        var response = deadline.retry(limit -> kv(limit).get(before, option));
+        return response.first()
+                .map(kv -> new Predecessor(kv.key(), response.header().revision()));
     }
 
     private record Predecessor(Key key, long seenAt) {}
@@ -164,7 +164,7 @@ final class WaiterKey {
             for (var next = predecessor(before, deadline); next.isPresent(); next = predecessor(before, deadline)) {
                 awaitDeletion(next.get(), before, deadline);
             }
-            requireKept(deadline);
+            requireOwnKey(deadline);
         } catch (RuntimeException e) {
             leaveLater();
             throw e;
@@ -179,14 +179,14 @@ final class WaiterKey {
                 .withOnly(WatchOption.Events.DELETES)
                 .requiringLeader();
         try (var events = session.client().watch().begin(KeyRange.of(predecessor.key()), option)) {
-            long looked = System.nanoTime();
+            long checkedNanos = System.nanoTime();
             while (events.poll(deadline.left(SLICE_NANOS)).isEmpty()) {
-                if (System.nanoTime() - looked >= LOOK_NANOS) {
+                if (System.nanoTime() - checkedNanos >= RECHECK_NANOS) {
                     var now = predecessor(before, deadline);
                     if (now.isEmpty() || !now.get().key().equals(predecessor.key())) {
                         return;
                     }
-                    looked = System.nanoTime();
+                    checkedNanos = System.nanoTime();
                 }
             }
         } catch (CompactedException e) {
@@ -199,16 +199,16 @@ final class WaiterKey {
         if (!left.compareAndSet(false, true)) {
             return;
         }
-        if (mayComeAgain) {
+        if (putInDoubt) {
             await(session.waiterLeases().end(lease));
             return;
         }
         var txn = Txn.when(isKept()).then(Op.delete(key));
         try {
-            SessionDeadline.of(session).insist(limit -> kv(limit).commit(txn));
+            SessionDeadline.of(session).retry(limit -> kv(limit).commit(txn));
         } catch (RuntimeException e) {
             var unused = session.waiterLeases().end(lease);
-            if (e instanceof ClientException over && over.reason() == ClientException.Reason.LOCK_LOST) {
+            if (e instanceof ClientException lost && lost.reason() == ClientException.Reason.LOCK_LOST) {
                 return;
             }
             throw e;
@@ -224,9 +224,9 @@ final class WaiterKey {
     }
 
     /// Waits for background work. An interrupt ends the wait but not the work.
-    static void await(CompletableFuture<?> gone) {
+    static void await(CompletableFuture<?> work) {
         try {
-            gone.get();
+            work.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw CanceledException.of(EtcdException.Fate.UNKNOWN);

@@ -41,7 +41,7 @@ final class WaiterLeasePool {
 
     /// Completes when all revocations started so far have ended.
     @GuardedBy("lock")
-    private CompletableFuture<?> ending = CompletableFuture.allOf();
+    private CompletableFuture<?> revocations = CompletableFuture.allOf();
 
     @GuardedBy("lock")
     private boolean closed;
@@ -59,11 +59,11 @@ final class WaiterLeasePool {
     ///
     /// @param limit the timeout of the grant
     KeepAlive take(Duration limit) {
-        var known = idleOne();
+        var known = takeIdle();
         return known != null ? known : fresh(limit);
     }
 
-    private @Nullable KeepAlive idleOne() {
+    private @Nullable KeepAlive takeIdle() {
         lock.lock();
         try {
             while (!closed && !idle.isEmpty()) {
@@ -82,7 +82,7 @@ final class WaiterLeasePool {
 
     /// Grants a new lease and keeps it alive.
     KeepAlive fresh(Duration limit) {
-        var lease = client.lease().within(limit).hold(ttl, why -> {});
+        var lease = client.lease().within(limit).hold(ttl, cause -> {});
         boolean late;
         lock.lock();
         try {
@@ -97,9 +97,9 @@ final class WaiterLeasePool {
             var unused = end(lease);
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
-        var unused = lease.lost().thenAccept(why -> {
+        var unused = lease.lost().thenAccept(cause -> {
             if (isTaken(lease)) {
-                onLost.accept(why);
+                onLost.accept(cause);
             }
         });
         return lease;
@@ -149,7 +149,7 @@ final class WaiterLeasePool {
         try {
             taken.remove(lease);
             idle.remove(lease);
-            ending = CompletableFuture.allOf(ending, done);
+            revocations = CompletableFuture.allOf(revocations, done);
         } finally {
             lock.unlock();
         }
@@ -159,9 +159,10 @@ final class WaiterLeasePool {
     }
 
     private void revoke(long id, long untilNanos, CompletableFuture<@Nullable Void> done) {
-        var unused = client.lease().within(REQUEST).async().revoke(id).whenComplete((answer, failure) -> {
-            boolean again = failure instanceof EtcdException why && why.mayPass() && System.nanoTime() - untilNanos < 0;
-            if (again) {
+        var unused = client.lease().within(REQUEST).async().revoke(id).whenComplete((response, failure) -> {
+            boolean retry =
+                    failure instanceof EtcdException cause && cause.mayPass() && System.nanoTime() - untilNanos < 0;
+            if (retry) {
                 client.later(() -> revoke(id, untilNanos, done), PAUSE);
             } else {
                 done.complete(null);
@@ -188,7 +189,7 @@ final class WaiterLeasePool {
     CompletableFuture<?> ended() {
         lock.lock();
         try {
-            return ending;
+            return revocations;
         } finally {
             lock.unlock();
         }

@@ -29,13 +29,13 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
         static final State ABSENT = new State(null);
 
         /// Returns whether the key is attached to a lease, and so can disappear without a write.
-        boolean goesByItself() {
+        boolean hasLease() {
             return kv != null && kv.lease() != 0;
         }
     }
 
     /// Returns whether the operation reads a single key at the current revision.
-    static boolean isOfOneKey(Op.Get get) {
+    static boolean isSingleKeyRead(Op.Get get) {
         return get.keys().isSingle()
                 && get.option().revision() == 0
                 && get.option().limit() >= 0;
@@ -43,7 +43,7 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
 
     @Nullable
     GetResponse get(Op.Get get) {
-        var state = isOfOneKey(get) ? states.apply(get.keys().key()) : null;
+        var state = isSingleKeyRead(get) ? states.apply(get.keys().key()) : null;
         return state == null ? null : answer(state, get.option(), header);
     }
 
@@ -65,8 +65,8 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
         return new KeyValue(kv.key(), value, kv.createRevision(), kv.modRevision(), kv.version(), kv.lease());
     }
 
-    private static boolean isWithin(long revision, long least, long most) {
-        return (least == 0 || revision >= least) && (most == 0 || revision <= most);
+    private static boolean isWithin(long revision, long min, long max) {
+        return (min == 0 || revision >= min) && (max == 0 || revision <= max);
     }
 
     @Nullable

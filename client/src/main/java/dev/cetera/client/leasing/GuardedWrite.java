@@ -38,28 +38,28 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the current attempt; attempts are sequential.
 final class GuardedWrite<T extends OpResponse> {
     /// The interval at which the leasing keys are read again, even without a watch event.
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Leasing leasing;
     private final AsyncKV all;
     private final OperationDeadline limit;
     private final Op op;
     private final WriteSet scope;
-    private final Function<TxnResponse, T> answer;
+    private final Function<TxnResponse, T> mapper;
     private final ChainedFuture<T> result = new ChainedFuture<>();
     private long listed;
 
     /// Creates a write that has not started.
     ///
-    /// @param answer maps the transaction's response, whose first element belongs to `op`, to the caller's result
+    /// @param mapper maps the transaction's response, whose first element belongs to `op`, to the caller's result
     GuardedWrite(
-            Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> answer) {
+            Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> mapper) {
         this.leasing = leasing;
         this.all = all;
         this.limit = OperationDeadline.of(limitNanos);
         this.op = op;
         this.scope = scope;
-        this.answer = answer;
+        this.mapper = mapper;
     }
 
     CompletableFuture<T> begin() {
@@ -80,28 +80,29 @@ final class GuardedWrite<T extends OpResponse> {
         }
         var session = leasing.session();
         var own = session.cache().beginWrite(scope);
-        var looked = looked(own);
+        var readBack = readBack(own);
         result.then(
-                members.commit(conditional(own, looked)),
-                done -> answered(session, own, looked, done),
+                members.commit(conditional(own, readBack)),
+                done -> handleResponse(session, own, readBack, done),
                 failure -> failed(session, own, failure));
     }
 
-    private void answered(LeasingSession session, Map<Key, LeaseCache.Entry> own, List<Key> looked, TxnResponse done) {
+    private void handleResponse(
+            LeasingSession session, Map<Key, LeaseCache.Entry> own, List<Key> readBack, TxnResponse done) {
         if (!done.succeeded()) {
-            clear(session, own, done);
+            resolveConflicts(session, own, done);
             return;
         }
         session.cache().saw(done.header());
         session.cache()
-                .written(own, states(own, looked, done), done.header().revision())
+                .written(own, states(own, readBack, done), done.header().revision())
                 .forEach(session::release);
-        result.succeed(answer.apply(done));
+        result.succeed(mapper.apply(done));
     }
 
     // The transaction
 
-    private Txn conditional(Map<Key, LeaseCache.Entry> own, List<Key> looked) {
+    private Txn conditional(Map<Key, LeaseCache.Entry> own, List<Key> readBack) {
         var compares = new ArrayList<Compare>();
         var seen = new ArrayList<Op>();
         for (var key : scope.keys()) {
@@ -117,14 +118,14 @@ final class GuardedWrite<T extends OpResponse> {
         }
         var ops = new ArrayList<Op>();
         ops.add(op);
-        looked.forEach(key -> ops.add(
+        readBack.forEach(key -> ops.add(
                 Op.get(KeyRange.of(key), valueIsKnown() ? GetOption.DEFAULTS.withKeysOnly() : GetOption.DEFAULTS)));
         return new Txn(compares, ops, seen);
     }
 
     /// Returns the owned keys that the transaction reads back after the write, because no other response has their
     /// new state.
-    private List<Key> looked(Map<Key, LeaseCache.Entry> own) {
+    private List<Key> readBack(Map<Key, LeaseCache.Entry> own) {
         return op instanceof Op.Delete
                 ? List.of()
                 : scope.keys().stream().filter(own::containsKey).toList();
@@ -134,13 +135,14 @@ final class GuardedWrite<T extends OpResponse> {
         return op instanceof Op.Put put && put.option().keeps() != PutOption.Keeps.VALUE;
     }
 
-    private Map<Key, CacheEvaluator.State> states(Map<Key, LeaseCache.Entry> own, List<Key> looked, TxnResponse done) {
+    private Map<Key, CacheEvaluator.State> states(
+            Map<Key, LeaseCache.Entry> own, List<Key> readBack, TxnResponse done) {
         var states = new HashMap<Key, CacheEvaluator.State>();
         if (op instanceof Op.Delete) {
             own.keySet().forEach(key -> states.put(key, CacheEvaluator.State.ABSENT));
         }
-        for (int i = 0; i < looked.size(); i++) {
-            states.put(looked.get(i), state(done.get(1 + i)));
+        for (int i = 0; i < readBack.size(); i++) {
+            states.put(readBack.get(i), state(done.get(1 + i)));
         }
         return states;
     }
@@ -166,33 +168,33 @@ final class GuardedWrite<T extends OpResponse> {
     }
 
     /// Has the conflicting leasing keys deleted, then retries the write.
-    private void clear(LeasingSession session, Map<Key, LeaseCache.Entry> own, TxnResponse seen) {
-        var there = new HashMap<Key, KeyValue>();
+    private void resolveConflicts(LeasingSession session, Map<Key, LeaseCache.Entry> own, TxnResponse seen) {
+        var existing = new HashMap<Key, KeyValue>();
         for (var response : seen.responses()) {
             ((GetResponse) response)
                     .kvs()
-                    .forEach(leasingKey -> there.put(leasing.names().inner(leasingKey.key()), leasingKey));
+                    .forEach(leasingKey -> existing.put(leasing.names().inner(leasingKey.key()), leasingKey));
         }
         own.forEach((key, entry) -> {
-            var leasingKey = there.get(key);
+            var leasingKey = existing.get(key);
             if (leasingKey == null || leasingKey.createRevision() != entry.since()) {
                 session.cache().forget(key, entry.since()); // another client deleted our leasing key
             }
         });
         session.cache().notWritten(own);
-        var gone = new ArrayList<CompletableFuture<Boolean>>();
-        there.forEach((key, leasingKey) -> {
+        var deletions = new ArrayList<CompletableFuture<Boolean>>();
+        existing.forEach((key, leasingKey) -> {
             long since = leasingKey.createRevision();
             if (leasingKey.lease() != session.leaseId()) {
-                gone.add(revoked(leasingKey));
+                deletions.add(requestRevocation(leasingKey));
             } else if (!session.cache().has(key, since)) {
                 // The leasing key is orphaned, or its acquisition is still in flight and must not cache the key.
                 session.cache().forget(key, Long.MAX_VALUE);
-                gone.add(session.released(key, since).thenApply(nothing -> true));
+                deletions.add(session.released(key, since).thenApply(nothing -> true));
             }
         });
-        result.then(CompletableFuture.allOf(gone.toArray(CompletableFuture<?>[]::new)), nothing -> {
-            if (gone.stream().allMatch(CompletableFuture::join)) {
+        result.then(CompletableFuture.allOf(deletions.toArray(CompletableFuture<?>[]::new)), nothing -> {
+            if (deletions.stream().allMatch(CompletableFuture::join)) {
                 listed = seen.header().revision();
             }
             attempt();
@@ -201,18 +203,18 @@ final class GuardedWrite<T extends OpResponse> {
 
     /// Asks the owner to release a key. Completes with true when the leasing key is gone, and with false when it is
     /// time to check again.
-    private CompletableFuture<Boolean> revoked(KeyValue leasingKey) {
+    private CompletableFuture<Boolean> requestRevocation(KeyValue leasingKey) {
         var name = leasingKey.key();
-        var wish = Txn.when(Compare.createRevision(name).equalTo(leasingKey.createRevision()))
+        var revocation = Txn.when(Compare.createRevision(name).equalTo(leasingKey.createRevision()))
                 .then(Op.put(name, LeasingSession.REVOKE, PutOption.DEFAULTS.keepingLease()));
         return limit.in(all)
-                .commit(wish)
-                .thenCompose(told -> told.succeeded()
-                        ? deleted(name, told.header().revision() + 1)
+                .commit(revocation)
+                .thenCompose(reply -> reply.succeeded()
+                        ? awaitDeletion(name, reply.header().revision() + 1)
                         : CompletableFuture.completedFuture(true));
     }
 
-    private CompletableFuture<Boolean> deleted(Key name, long from) {
+    private CompletableFuture<Boolean> awaitDeletion(Key name, long from) {
         var done = new CompletableFuture<Boolean>();
         var option = WatchOption.DEFAULTS
                 .withStartRevision(from)
@@ -233,7 +235,7 @@ final class GuardedWrite<T extends OpResponse> {
         var watching = leasing.client().watch().listen(KeyRange.of(name), option, listener, Runnable::run);
         var unused = result.whenComplete((nothing, failure) -> done.complete(false));
         var unusedToo = done.whenComplete((nothing, failure) -> watching.close());
-        long wait = Math.max(0, Math.min(LOOK_NANOS, limit.leftNanos()));
+        long wait = Math.max(0, Math.min(RECHECK_NANOS, limit.leftNanos()));
         leasing.client().later(() -> done.complete(false), Duration.ofNanos(wait));
         return done;
     }

@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
 /// Guarded by its lock.
 final class LeaseCache {
     /// How long a key is not acquired after another client has owned it or requested its release.
-    private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long COOLDOWN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /// The maximum number of keys in cooldown.
-    private static final int MOST_RESTING = 10_000;
+    private static final int MAX_COOLDOWNS = 10_000;
 
-    private final int mostKeys;
+    private final int maxKeys;
     private final BooleanSupplier alive;
     private final LongSupplier nanoTime;
     private final ReentrantLock lock = new ReentrantLock();
@@ -55,7 +55,7 @@ final class LeaseCache {
 
     /// The keys in cooldown with the end of their cooldown, earliest first.
     @GuardedBy("lock")
-    private final LinkedHashMap<Key, Long> resting = new LinkedHashMap<>();
+    private final LinkedHashMap<Key, Long> cooldowns = new LinkedHashMap<>();
 
     @GuardedBy("lock")
     private Header newest = new Header(0, 0, 0, 0);
@@ -94,8 +94,8 @@ final class LeaseCache {
     /// Creates an empty cache.
     ///
     /// @param alive whether the lease can currently be relied on
-    LeaseCache(int mostKeys, BooleanSupplier alive, LongSupplier nanoTime) {
-        this.mostKeys = mostKeys;
+    LeaseCache(int maxKeys, BooleanSupplier alive, LongSupplier nanoTime) {
+        this.maxKeys = maxKeys;
         this.alive = alive;
         this.nanoTime = nanoTime;
     }
@@ -116,8 +116,8 @@ final class LeaseCache {
     GetResponse get(Op.Get get) {
         lock.lock();
         try {
-            var answer = new CacheEvaluator(states(entries), newest).get(get);
-            return alive.getAsBoolean() ? answer : null;
+            var response = new CacheEvaluator(states(entries), newest).get(get);
+            return alive.getAsBoolean() ? response : null;
         } finally {
             lock.unlock();
         }
@@ -128,8 +128,8 @@ final class LeaseCache {
     TxnResponse get(Txn txn) {
         lock.lock();
         try {
-            var answer = new CacheEvaluator(states(entries), newest).get(txn);
-            return alive.getAsBoolean() ? answer : null;
+            var response = new CacheEvaluator(states(entries), newest).get(txn);
+            return alive.getAsBoolean() ? response : null;
         } finally {
             lock.unlock();
         }
@@ -164,8 +164,8 @@ final class LeaseCache {
             if (ended || !alive.getAsBoolean() || entries.containsKey(key) || acquiring.containsKey(key)) {
                 return false;
             }
-            awaken();
-            if (resting.containsKey(key)) {
+            expireCooldowns();
+            if (cooldowns.containsKey(key)) {
                 return false;
             }
             acquiring.put(key, 0L);
@@ -181,22 +181,22 @@ final class LeaseCache {
         lock.lock();
         try {
             long since = header.revision();
-            long goneAt = acquiring.getOrDefault(key, Long.MAX_VALUE);
+            long lostAt = acquiring.getOrDefault(key, Long.MAX_VALUE);
             acquiring.remove(key);
-            if (ended || goneAt > since) {
+            if (ended || lostAt > since) {
                 return List.of(new Release(key, since));
             }
             entries.put(key, new Entry(key, since, state));
-            return surplus();
+            return evictSurplus();
         } finally {
             lock.unlock();
         }
     }
 
     @GuardedBy("lock")
-    private List<Release> surplus() {
+    private List<Release> evictSurplus() {
         var all = new ArrayList<Release>();
-        for (Iterator<Entry> each = entries.values().iterator(); entries.size() > mostKeys && each.hasNext(); ) {
+        for (Iterator<Entry> each = entries.values().iterator(); entries.size() > maxKeys && each.hasNext(); ) {
             var eldest = each.next();
             each.remove();
             all.add(new Release(eldest.key, eldest.since));
@@ -219,11 +219,11 @@ final class LeaseCache {
     void rest(Key key) {
         lock.lock();
         try {
-            awaken();
-            resting.remove(key);
-            resting.put(key, nanoTime.getAsLong() + REST_NANOS);
-            if (resting.size() > MOST_RESTING) {
-                resting.remove(resting.keySet().iterator().next());
+            expireCooldowns();
+            cooldowns.remove(key);
+            cooldowns.put(key, nanoTime.getAsLong() + COOLDOWN_NANOS);
+            if (cooldowns.size() > MAX_COOLDOWNS) {
+                cooldowns.remove(cooldowns.keySet().iterator().next());
             }
         } finally {
             lock.unlock();
@@ -231,9 +231,9 @@ final class LeaseCache {
     }
 
     @GuardedBy("lock")
-    private void awaken() {
+    private void expireCooldowns() {
         long now = nanoTime.getAsLong();
-        for (var each = resting.values().iterator(); each.hasNext() && each.next() - now <= 0; ) {
+        for (var each = cooldowns.values().iterator(); each.hasNext() && each.next() - now <= 0; ) {
             each.remove();
         }
     }
@@ -244,7 +244,7 @@ final class LeaseCache {
     void forget(Key key, long revision) {
         lock.lock();
         try {
-            acquiring.computeIfPresent(key, (same, goneAt) -> Math.max(goneAt, revision));
+            acquiring.computeIfPresent(key, (same, lostAt) -> Math.max(lostAt, revision));
             var entry = entries.get(key);
             if (entry != null && entry.since <= revision) {
                 entries.remove(key);
@@ -259,7 +259,7 @@ final class LeaseCache {
         try {
             ended = true;
             entries.clear();
-            resting.clear();
+            cooldowns.clear();
         } finally {
             lock.unlock();
         }
@@ -322,7 +322,7 @@ final class LeaseCache {
             for (var entry : written.values()) {
                 entry.writers--;
                 var left = states.get(entry.key);
-                if (left == null || left.goesByItself()) {
+                if (left == null || left.hasLease()) {
                     entries.remove(entry.key, entry);
                     all.add(new Release(entry.key, entry.since));
                 } else if (revision > entry.asOf) {

@@ -59,7 +59,7 @@ public final class Leasing implements AutoCloseable {
     public static Leasing open(Client client, Key prefix, LeasingOption option) {
         var names = new Namespace(prefix);
         var leasing = new Leasing(client, names, option, await(LeasingSession.begin(client, names, option)));
-        leasing.follow(leasing.session());
+        leasing.restartWhenEnded(leasing.session());
         return leasing;
     }
 
@@ -111,27 +111,27 @@ public final class Leasing implements AutoCloseable {
         return names;
     }
 
-    private void follow(LeasingSession present) {
-        var unused = present.over().thenRun(this::beginLater);
+    private void restartWhenEnded(LeasingSession present) {
+        var unused = present.over().thenRun(this::scheduleRestart);
     }
 
-    private void beginLater() {
+    private void scheduleRestart() {
         if (!closed && !client.isClosed()) {
-            client.later(this::beginAgain, PAUSE);
+            client.later(this::restart, PAUSE);
         }
     }
 
-    private void beginAgain() {
+    private void restart() {
         if (closed || client.isClosed()) {
             return;
         }
         var unused = LeasingSession.begin(client, names, option).whenComplete((next, failure) -> {
             if (failure != null) {
-                beginLater();
+                scheduleRestart();
                 return;
             }
             session.set(next);
-            follow(next);
+            restartWhenEnded(next);
             if (closed) { // close() ran concurrently and did not see this session
                 next.end();
             }

@@ -39,15 +39,15 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         if (known != null) {
             return CompletableFuture.completedFuture(known);
         }
-        boolean wanted = CacheEvaluator.isOfOneKey(get)
+        boolean wanted = CacheEvaluator.isSingleKeyRead(get)
                 && get.option().consistency() == Consistency.LINEARIZABLE
                 && mayBeOwned(get.keys().key());
         return wanted && session.cache().mayAcquire(get.keys().key())
                 ? acquire(session, get)
-                : asked(all, session, get);
+                : readUncached(all, session, get);
     }
 
-    private static CompletableFuture<GetResponse> asked(AsyncKV members, LeasingSession session, Op.Get get) {
+    private static CompletableFuture<GetResponse> readUncached(AsyncKV members, LeasingSession session, Op.Get get) {
         return ChainedFuture.of(members.get(get), answer -> {
             session.cache().saw(answer.header());
             return answer;
@@ -78,7 +78,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
                 reading.fail(failure);
             } else {
                 // A plain read may still succeed, after a connection loss or without permission to write leasing keys.
-                reading.then(asked(limit.in(all), session, get), reading::succeed);
+                reading.then(readUncached(limit.in(all), session, get), reading::succeed);
             }
         });
         return reading;
@@ -104,14 +104,14 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         cache.notAcquired(key);
         answer.get(1)
                 .first()
-                .filter(leasingKey -> isLeftOver(session, key, leasingKey))
+                .filter(leasingKey -> isOrphaned(session, key, leasingKey))
                 .ifPresent(leasingKey -> session.release(new LeaseCache.Release(key, leasingKey.createRevision())));
         return withHeader(answer.get(0), answer);
     }
 
     /// Returns whether a leasing key belongs to this session but not to a cached key. A lost response or a write
     /// with an unknown outcome leaves such a key.
-    private static boolean isLeftOver(LeasingSession session, Key key, KeyValue leasingKey) {
+    private static boolean isOrphaned(LeasingSession session, Key key, KeyValue leasingKey) {
         return leasingKey.lease() == session.leaseId() && !session.cache().has(key, leasingKey.createRevision());
     }
 
@@ -156,7 +156,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
 
     private <T extends OpResponse> CompletableFuture<T> write(Op op, Function<TxnResponse, T> answer) {
         var scope = WriteSet.of(op);
-        if (scope.meets(leasingKeys())) {
+        if (scope.overlaps(leasingKeys())) {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException("cannot write to keys under the leasing prefix: " + op));
         }

@@ -45,7 +45,7 @@ final class LeasingSession {
     private LeasingSession(Client client, Namespace names, LeasingOption option, Lease.GrantResponse granted) {
         this.client = client;
         this.names = names;
-        this.lease = client.lease().keepAlive(granted, why -> {});
+        this.lease = client.lease().keepAlive(granted, cause -> {});
         this.cache = new LeaseCache(option.mostKeys(), lease::isAlive, System::nanoTime);
     }
 
@@ -54,7 +54,7 @@ final class LeasingSession {
     static CompletableFuture<LeasingSession> begin(Client client, Namespace names, LeasingOption option) {
         return client.lease().within(option.ttl()).async().grant(option.ttl()).thenCompose(granted -> {
             var session = new LeasingSession(client, names, option, granted);
-            var unused = session.lease.lost().thenAccept(why -> session.end());
+            var unused = session.lease.lost().thenAccept(cause -> session.end());
             var watched = session.watch();
             client.later(
                     () -> {
@@ -75,12 +75,13 @@ final class LeasingSession {
     private CompletableFuture<Header> watch() {
         var option = WatchOption.DEFAULTS.requiringLeader();
         // Other clients wait for the release of a key, so it must not depend on the application's executor.
-        var begun = client.watch().listen(names.outer(KeyRange.all()), option, new RevocationListener(), Runnable::run);
-        watching = begun;
+        var handle =
+                client.watch().listen(names.outer(KeyRange.all()), option, new RevocationListener(), Runnable::run);
+        watching = handle;
         if (ended.get()) {
-            begun.close(); // the session ended concurrently
+            handle.close(); // the session ended concurrently
         }
-        return begun.created();
+        return handle.created();
     }
 
     LeaseCache cache() {
@@ -102,16 +103,16 @@ final class LeasingSession {
             return;
         }
         cache.end();
-        var begun = watching;
-        if (begun != null) {
-            begun.close();
+        var handle = watching;
+        if (handle != null) {
+            handle.close();
         }
         lease.close();
         var unused = client.lease()
                 .within(REQUEST)
                 .async()
                 .revoke(lease.leaseId())
-                .whenComplete((answer, failure) -> gone.complete(null));
+                .whenComplete((response, failure) -> gone.complete(null));
         over.complete(null);
     }
 
@@ -144,10 +145,10 @@ final class LeasingSession {
             done.complete(null);
             return;
         }
-        var unused = client.kv().within(REQUEST).async().commit(txn).whenComplete((answer, failure) -> {
+        var unused = client.kv().within(REQUEST).async().commit(txn).whenComplete((response, failure) -> {
             if (failure == null) {
                 done.complete(null);
-            } else if (failure instanceof EtcdException why && why.mayPass()) {
+            } else if (failure instanceof EtcdException cause && cause.mayPass()) {
                 client.later(() -> release(txn, done), PAUSE);
             } else {
                 end(); // revoking the lease deletes the leasing key
@@ -160,10 +161,10 @@ final class LeasingSession {
     private final class RevocationListener implements WatchListener {
         @Override
         public void onBatch(WatchBatch batch) {
-            batch.events().forEach(this::seen);
+            batch.events().forEach(this::handleEvent);
         }
 
-        private void seen(WatchEvent event) {
+        private void handleEvent(WatchEvent event) {
             var key = names.inner(event.key());
             var leasingKey = event.kv();
             if (!event.isPut()) {
@@ -178,7 +179,7 @@ final class LeasingSession {
 
         /// Ends the session, because revocations may now be missed.
         @Override
-        public void onEnd(EtcdException why) {
+        public void onEnd(EtcdException cause) {
             end();
         }
     }

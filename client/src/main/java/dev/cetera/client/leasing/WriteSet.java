@@ -35,7 +35,7 @@ record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
     }
 
     /// Returns whether this set overlaps `others`.
-    boolean meets(KeyRange others) {
+    boolean overlaps(KeyRange others) {
         return keys.stream().anyMatch(others::contains)
                 || ranges.stream().anyMatch(range -> beginsBeforeEnd(range, others) && beginsBeforeEnd(others, range));
     }

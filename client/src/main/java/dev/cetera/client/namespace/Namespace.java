@@ -53,12 +53,13 @@ public final class Namespace {
 
     /// Returns the remaining TTL of a lease. Only attached keys within the namespace are listed.
     public Lease.TimeToLiveResponse timeToLive(Lease all, long id, Lease.Keys keys) {
-        var answer = all.timeToLive(id, keys);
-        var own = answer.keys().stream()
+        var response = all.timeToLive(id, keys);
+        var own = response.keys().stream()
                 .filter(key -> key.startsWith(prefix))
                 .map(this::inner)
                 .toList();
-        return new Lease.TimeToLiveResponse(answer.header(), answer.id(), answer.ttl(), answer.grantedTtl(), own);
+        return new Lease.TimeToLiveResponse(
+                response.header(), response.id(), response.ttl(), response.grantedTtl(), own);
     }
 
     /// Returns the full key for a key in the namespace, by adding the prefix.

@@ -96,37 +96,37 @@ record NamespaceKV(AsyncKV all, Namespace names) implements AsyncKV {
         return outer((Txn) op);
     }
 
-    private GetResponse inner(GetResponse answer) {
-        return new GetResponse(answer.header(), inner(answer.kvs()), answer.more(), answer.count());
+    private GetResponse inner(GetResponse response) {
+        return new GetResponse(response.header(), inner(response.kvs()), response.more(), response.count());
     }
 
-    private PutResponse inner(PutResponse answer) {
-        return new PutResponse(answer.header(), answer.previous().map(names::inner));
+    private PutResponse inner(PutResponse response) {
+        return new PutResponse(response.header(), response.previous().map(names::inner));
     }
 
-    private DeleteResponse inner(DeleteResponse answer) {
-        return new DeleteResponse(answer.header(), answer.deleted(), inner(answer.previous()));
+    private DeleteResponse inner(DeleteResponse response) {
+        return new DeleteResponse(response.header(), response.deleted(), inner(response.previous()));
     }
 
     private List<KeyValue> inner(List<KeyValue> kvs) {
         return kvs.stream().map(names::inner).toList();
     }
 
-    private TxnResponse inner(TxnResponse answer) {
+    private TxnResponse inner(TxnResponse response) {
         return new TxnResponse(
-                answer.header(),
-                answer.succeeded(),
-                answer.responses().stream().map(this::inner).toList());
+                response.header(),
+                response.succeeded(),
+                response.responses().stream().map(this::inner).toList());
     }
 
-    private OpResponse inner(OpResponse answer) {
-        if (answer instanceof GetResponse get) {
+    private OpResponse inner(OpResponse response) {
+        if (response instanceof GetResponse get) {
             return inner(get);
-        } else if (answer instanceof PutResponse put) {
+        } else if (response instanceof PutResponse put) {
             return inner(put);
-        } else if (answer instanceof DeleteResponse delete) {
+        } else if (response instanceof DeleteResponse delete) {
             return inner(delete);
         }
-        return inner((TxnResponse) answer);
+        return inner((TxnResponse) response);
     }
 }

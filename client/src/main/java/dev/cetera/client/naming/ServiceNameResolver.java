@@ -22,9 +22,9 @@ final class ServiceNameResolver extends NameResolver {
 
     private final Client client;
     private final String service;
-    private final Executor mayWait;
+    private final Executor blockingExecutor;
     private final ReentrantLock lock = new ReentrantLock();
-    private final ReentrantLock telling = new ReentrantLock();
+    private final ReentrantLock publishLock = new ReentrantLock();
 
     @GuardedBy("lock")
     private @Nullable Listener2 listener;
@@ -37,18 +37,18 @@ final class ServiceNameResolver extends NameResolver {
 
     /// Whether a refresh of the host addresses is scheduled and has not started.
     @GuardedBy("lock")
-    private boolean asked;
+    private boolean refreshPending;
 
     @GuardedBy("lock")
-    private boolean shut;
+    private boolean shutDown;
 
     /// Creates a resolver that has not started.
     ///
-    /// @param mayWait runs the blocking calls to members and to DNS
-    ServiceNameResolver(Client client, String service, Executor mayWait) {
+    /// @param blockingExecutor runs the blocking calls to members and to DNS
+    ServiceNameResolver(Client client, String service, Executor blockingExecutor) {
         this.client = client;
         this.service = service;
-        this.mayWait = mayWait;
+        this.blockingExecutor = blockingExecutor;
     }
 
     @Override
@@ -74,15 +74,15 @@ final class ServiceNameResolver extends NameResolver {
         lock.lock();
         try {
             known = view != null;
-            if (shut || opening || (known && asked)) {
+            if (shutDown || opening || (known && refreshPending)) {
                 return;
             }
-            asked = known;
+            refreshPending = known;
             opening = !known;
         } finally {
             lock.unlock();
         }
-        mayWait.execute(known ? this::tell : this::open);
+        blockingExecutor.execute(known ? this::publish : this::open);
     }
 
     private void open() {
@@ -97,7 +97,7 @@ final class ServiceNameResolver extends NameResolver {
         lock.lock();
         try {
             opening = false;
-            unwanted = shut;
+            unwanted = shutDown;
             view = unwanted ? null : opened;
         } finally {
             lock.unlock();
@@ -105,9 +105,9 @@ final class ServiceNameResolver extends NameResolver {
         if (opened != null && unwanted) {
             opened.close();
         } else if (opened != null) {
-            opened.onChange(changes -> tell());
-            var unused = opened.ended().thenAcceptAsync(this::ended, mayWait);
-            tell();
+            opened.onChange(changes -> publish());
+            var unused = opened.ended().thenAcceptAsync(this::ended, blockingExecutor);
+            publish();
         } else if (failed != null) {
             failed(failed);
         }
@@ -115,17 +115,17 @@ final class ServiceNameResolver extends NameResolver {
 
     /// Reports the end of the view. Serialized with address updates, because gRPC would not retry if an older list
     /// followed the error.
-    private void ended(EtcdException why) {
-        telling.lock();
+    private void ended(EtcdException cause) {
+        publishLock.lock();
         try {
-            forget();
-            failed(why);
+            clearView();
+            failed(cause);
         } finally {
-            telling.unlock();
+            publishLock.unlock();
         }
     }
 
-    private void forget() {
+    private void clearView() {
         lock.lock();
         try {
             view = null;
@@ -134,17 +134,17 @@ final class ServiceNameResolver extends NameResolver {
         }
     }
 
-    private void failed(EtcdException why) {
-        var told = listening();
-        if (told != null) {
-            told.onError(Status.UNAVAILABLE.withDescription("etcd:///" + service + ": " + why.text()));
+    private void failed(EtcdException cause) {
+        var target = activeListener();
+        if (target != null) {
+            target.onError(Status.UNAVAILABLE.withDescription("etcd:///" + service + ": " + cause.text()));
         }
     }
 
-    private @Nullable Listener2 listening() {
+    private @Nullable Listener2 activeListener() {
         lock.lock();
         try {
-            return shut ? null : listener;
+            return shutDown ? null : listener;
         } finally {
             lock.unlock();
         }
@@ -152,24 +152,24 @@ final class ServiceNameResolver extends NameResolver {
 
     /// Publishes the current addresses. Updates are serialized, so that an older list never follows a newer one.
     /// The slow DNS lookups run outside `lock`, which the channel needs.
-    private void tell() {
-        telling.lock();
+    private void publish() {
+        publishLock.lock();
         try {
-            var from = followed();
+            var from = beginRefresh();
             var found = from == null ? null : addresses(from);
-            var told = listening();
-            if (found != null && told != null) {
-                told.onResult(result(found));
+            var target = activeListener();
+            if (found != null && target != null) {
+                target.onResult(result(found));
             }
         } finally {
-            telling.unlock();
+            publishLock.unlock();
         }
     }
 
-    private @Nullable KeyView followed() {
+    private @Nullable KeyView beginRefresh() {
         lock.lock();
         try {
-            asked = false;
+            refreshPending = false;
             return view;
         } finally {
             lock.unlock();
@@ -199,7 +199,7 @@ final class ServiceNameResolver extends NameResolver {
     public void shutdown() {
         lock.lock();
         try {
-            shut = true;
+            shutDown = true;
             if (view != null) {
                 view.close();
             }

@@ -68,20 +68,21 @@ public final class OrderedKV implements AsyncKV {
 
     /// Runs a request until its response is recent enough.
     ///
-    /// @param least the highest revision seen before the request began; the response must not be older
-    private <T extends OpResponse> CompletableFuture<T> ordered(Supplier<CompletableFuture<T>> request, long least) {
+    /// @param minRevision the highest revision seen before the request began; the response must not be older
+    private <T extends OpResponse> CompletableFuture<T> ordered(
+            Supplier<CompletableFuture<T>> request, long minRevision) {
         var result = new ChainedFuture<T>();
-        attempt(1, request, least, result);
+        attempt(1, request, minRevision, result);
         return result;
     }
 
     private <T extends OpResponse> void attempt(
-            int number, Supplier<CompletableFuture<T>> request, long least, ChainedFuture<T> result) {
-        result.then(request.get(), answer -> {
-            long revision = answer.header().revision();
-            if (revision >= least) {
+            int number, Supplier<CompletableFuture<T>> request, long minRevision, ChainedFuture<T> result) {
+        result.then(request.get(), response -> {
+            long revision = response.header().revision();
+            if (revision >= minRevision) {
                 seen.accumulateAndGet(revision, Math::max);
-                result.succeed(answer);
+                result.succeed(response);
             } else if (number >= MAX_ATTEMPTS) {
                 result.fail(new ClientException(ClientException.Reason.NO_GREATER_REVISION));
             } else {
@@ -89,7 +90,7 @@ public final class OrderedKV implements AsyncKV {
                 var later = CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
                 result.then(
                         CompletableFuture.runAsync(() -> {}, later),
-                        nothing -> attempt(number + 1, request, least, result));
+                        nothing -> attempt(number + 1, request, minRevision, result));
             }
         });
     }

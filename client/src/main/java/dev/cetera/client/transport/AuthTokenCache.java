@@ -22,7 +22,7 @@ final class AuthTokenCache {
     private @Nullable String token;
 
     @GuardedBy("lock")
-    private @Nullable CompletableFuture<String> underWay;
+    private @Nullable CompletableFuture<String> inFlight;
 
     AuthTokenCache(Supplier<CompletableFuture<String>> login, Executor executor) {
         this.login = login;
@@ -38,18 +38,18 @@ final class AuthTokenCache {
                 return CompletableFuture.completedFuture(token);
             }
             token = null; // other calls must not use the rejected token
-            if (underWay != null) {
-                return apart(underWay);
+            if (inFlight != null) {
+                return detached(inFlight);
             }
             result = new CompletableFuture<>();
-            underWay = result;
+            inFlight = result;
         } finally {
             lock.unlock();
         }
         var unused = login.get().whenComplete((fresh, failure) -> {
             lock.lock();
             try {
-                underWay = null;
+                inFlight = null;
                 token = fresh;
             } finally {
                 lock.unlock();
@@ -60,11 +60,11 @@ final class AuthTokenCache {
                 result.complete(fresh);
             }
         });
-        return apart(result);
+        return detached(result);
     }
 
     /// Returns a future for one waiter that completes on its own task, so that its dependents delay no other waiter.
-    private CompletableFuture<String> apart(CompletableFuture<String> shared) {
+    private CompletableFuture<String> detached(CompletableFuture<String> shared) {
         return shared.whenCompleteAsync((fresh, failure) -> {}, executor);
     }
 

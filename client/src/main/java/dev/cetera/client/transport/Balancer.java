@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Selects connected endpoints round-robin. Thread-safe: the endpoint list is replaced atomically.
 final class Balancer {
-    private final Function<EndpointAddress, Endpoint> maker;
+    private final Function<EndpointAddress, Endpoint> factory;
     private final Executor executor;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger nextIndex = new AtomicInteger();
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final ReentrantLock updating = new ReentrantLock();
     private volatile List<Endpoint> endpoints = List.of();
@@ -27,8 +27,8 @@ final class Balancer {
 
     private volatile boolean closed;
 
-    Balancer(Function<EndpointAddress, Endpoint> maker, Executor executor) {
-        this.maker = maker;
+    Balancer(Function<EndpointAddress, Endpoint> factory, Executor executor) {
+        this.factory = factory;
         this.executor = executor;
     }
 
@@ -56,7 +56,7 @@ final class Balancer {
                 for (var endpointAddress : addresses.stream().distinct().toList()) {
                     var known = old.remove(endpointAddress);
                     if (known == null) {
-                        known = maker.apply(endpointAddress);
+                        known = factory.apply(endpointAddress);
                         fresh.add(known);
                     }
                     all.add(known);
@@ -83,7 +83,7 @@ final class Balancer {
     @Nullable
     Endpoint pick(@Nullable Endpoint avoided) {
         var all = endpoints;
-        int first = turn.getAndIncrement() & Integer.MAX_VALUE;
+        int first = nextIndex.getAndIncrement() & Integer.MAX_VALUE;
         @Nullable Endpoint best = null;
         int bestRank = -1;
         for (int i = 0; i < all.size(); i++) {

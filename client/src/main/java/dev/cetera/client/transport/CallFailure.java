@@ -25,7 +25,7 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
     }
 
     /// The prefix of gRPC's description of a stream that ended with an HTTP/2 reset instead of a status.
-    private static final String CUT_OFF = "RST_STREAM closed stream.";
+    private static final String STREAM_RESET = "RST_STREAM closed stream.";
 
     /// Creates the failure of a call that has no earlier attempt in doubt.
     public CallFailure(Status status, Origin origin, boolean sent) {
@@ -40,7 +40,7 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
             Status.UNAVAILABLE.withDescription("call abandoned: the member is cut off from the cluster's leader");
 
     /// Returns a copy that records that an earlier attempt may have been applied.
-    CallFailure afterAnother() {
+    CallFailure withEarlierAttemptInDoubt() {
         return new CallFailure(status, origin, sent, true);
     }
 
@@ -75,16 +75,16 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
 
     /// Maps transport failures to `UNAVAILABLE`. gRPC reports a connection that closes during a write as `UNKNOWN`,
     /// and a stream that a stopping member resets as `CANCELLED`. A member's own errors have no cause.
-    static Status named(Status told) {
-        if (told.getCode() == Status.Code.UNKNOWN && told.getCause() instanceof IOException) {
-            return Status.UNAVAILABLE.withDescription(told.getDescription()).withCause(told.getCause());
+    static Status named(Status received) {
+        if (received.getCode() == Status.Code.UNKNOWN && received.getCause() instanceof IOException) {
+            return Status.UNAVAILABLE.withDescription(received.getDescription()).withCause(received.getCause());
         }
-        if (told.getCode() == Status.Code.CANCELLED
-                && told.getDescription() != null
-                && told.getDescription().startsWith(CUT_OFF)) {
-            return Status.UNAVAILABLE.withDescription(told.getDescription());
+        if (received.getCode() == Status.Code.CANCELLED
+                && received.getDescription() != null
+                && received.getDescription().startsWith(STREAM_RESET)) {
+            return Status.UNAVAILABLE.withDescription(received.getDescription());
         }
-        return told;
+        return received;
     }
 
     /// Returns whether the member rejected only the token, so that a new one may succeed.

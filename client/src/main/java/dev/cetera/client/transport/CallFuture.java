@@ -9,48 +9,48 @@ import java.util.function.BooleanSupplier;
 /// Futures derived with `thenApply` and similar methods are independent: completing one cancels nothing.
 public abstract class CallFuture<T> extends CompletableFuture<T> {
     /// Set by a caller that completes the future early. The call's own result is then ignored.
-    private volatile boolean givenUp;
+    private volatile boolean abandoned;
 
     /// Cancels the in-flight work, if any. Its resulting failure is ignored.
     protected abstract void giveUp();
 
     /// Returns whether the future is complete or being canceled, so that no more work is needed.
     public final boolean isOver() {
-        return givenUp || isDone();
+        return abandoned || isDone();
     }
 
     /// Completes the future with the call's result, unless it was canceled.
     public final void succeed(T answer) {
-        if (!givenUp) {
+        if (!abandoned) {
             super.complete(answer);
         }
     }
 
     /// Completes the future with the call's failure, unless it was canceled.
     public final void fail(Throwable why) {
-        if (!givenUp) {
+        if (!abandoned) {
             super.completeExceptionally(why);
         }
     }
 
     @Override
     public boolean complete(T value) {
-        return endSooner(() -> super.complete(value));
+        return completeEarly(() -> super.complete(value));
     }
 
     @Override
     public boolean completeExceptionally(Throwable why) {
-        return endSooner(() -> super.completeExceptionally(why));
+        return completeEarly(() -> super.completeExceptionally(why));
     }
 
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
-        return endSooner(() -> super.cancel(mayInterruptIfRunning));
+        return completeEarly(() -> super.cancel(mayInterruptIfRunning));
     }
 
-    private boolean endSooner(BooleanSupplier end) {
+    private boolean completeEarly(BooleanSupplier end) {
         if (!isDone()) {
-            givenUp = true;
+            abandoned = true;
             try {
                 giveUp();
             } catch (Throwable e) {

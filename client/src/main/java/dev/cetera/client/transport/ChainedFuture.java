@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The future of a response that is derived from another response, or that takes several sequential requests.
 public final class ChainedFuture<T> extends CallFuture<T> {
-    private volatile @Nullable CompletableFuture<?> underWay;
+    private volatile @Nullable CompletableFuture<?> inFlight;
 
     /// Returns a future of the mapped response to `request`. Canceling it cancels the request.
     public static <A, T> ChainedFuture<T> of(CompletableFuture<A> request, Function<A, T> made) {
@@ -24,7 +24,7 @@ public final class ChainedFuture<T> extends CallFuture<T> {
 
     /// Passes the response to `next`, or the failure to `otherwise`. One of them runs even if this future was canceled.
     public <A> void then(CompletableFuture<A> request, Consumer<A> next, Consumer<Throwable> otherwise) {
-        underWay = request;
+        inFlight = request;
         if (isOver()) {
             request.cancel(true); // canceled before the request was assigned
         }
@@ -43,7 +43,7 @@ public final class ChainedFuture<T> extends CallFuture<T> {
 
     @Override
     protected void giveUp() {
-        var request = underWay;
+        var request = inFlight;
         if (request != null) {
             request.cancel(true);
         }

@@ -35,17 +35,17 @@ import org.jspecify.annotations.Nullable;
 final class ChannelFactory {
     private static final int WINDOW_BYTES = 4 << 20;
     /// The maximum number of event loops. Each starts its thread with its first connection.
-    private static final int MOST_LOOPS = 4;
+    private static final int MAX_EVENT_LOOPS = 4;
 
-    private static final long LONGEST_END_SECONDS = 1;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 1;
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
     /// The idle time before TCP keepalive probes start; the system default is two hours. gRPC waits indefinitely
     /// for the first bytes of a connection, even if the peer lost power after accepting it.
-    private static final int SILENCE_SECONDS = 20;
+    private static final int KEEPALIVE_IDLE_SECONDS = 20;
 
-    private static final int BETWEEN_QUESTIONS_SECONDS = 5;
-    private static final int UNANSWERED_QUESTIONS = 3;
+    private static final int KEEPALIVE_INTERVAL_SECONDS = 5;
+    private static final int KEEPALIVE_PROBES = 3;
 
     private final TransportConfig transportConfig;
     private final @Nullable SslContext ssl;
@@ -62,7 +62,7 @@ final class ChannelFactory {
 
     @SuppressWarnings("deprecation") // the replacements need Netty 4.2, and older grpc-java releases shade 4.1
     private static EventLoopGroup eventLoops() {
-        int count = Math.min(MOST_LOOPS, Runtime.getRuntime().availableProcessors());
+        int count = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors());
         var threads = new DefaultThreadFactory("cetera-client", true);
         // A conditional expression would put the common supertype, which Netty 4.1 lacks, into the class file.
         if (Epoll.isAvailable()) {
@@ -83,9 +83,9 @@ final class ChannelFactory {
         } else if (Epoll.isAvailable()) {
             builder = toHost(endpointAddress)
                     .channelType(EpollSocketChannel.class, InetSocketAddress.class)
-                    .withOption(EpollChannelOption.TCP_KEEPIDLE, SILENCE_SECONDS)
-                    .withOption(EpollChannelOption.TCP_KEEPINTVL, BETWEEN_QUESTIONS_SECONDS)
-                    .withOption(EpollChannelOption.TCP_KEEPCNT, UNANSWERED_QUESTIONS);
+                    .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_IDLE_SECONDS)
+                    .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_INTERVAL_SECONDS)
+                    .withOption(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
         } else {
             builder = toHost(endpointAddress).channelType(NioSocketChannel.class, InetSocketAddress.class);
         }
@@ -142,15 +142,15 @@ final class ChannelFactory {
         if (!onLoop) {
             awaitChannels();
         }
-        var end = loops.shutdownGracefully(0, LONGEST_END_SECONDS, TimeUnit.SECONDS);
+        var end = loops.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (!onLoop) {
-            end.awaitUninterruptibly(LONGEST_END_SECONDS, TimeUnit.SECONDS);
+            end.awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
     /// A channel shuts down asynchronously. If it is reconnecting when its event loop stops, gRPC logs a panic.
     private void awaitChannels() {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LONGEST_END_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
         try {
             for (var channel : channels) {
                 var unused = channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Guarded by its lock, except for the volatile fields, the counters and the concurrent set.
 final class Endpoint {
     private static final long FIRST_RETRY_MILLIS = 100;
-    private static final long LAST_RETRY_MILLIS = 3000;
+    private static final long MAX_RETRY_MILLIS = 3000;
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
     static final MethodDescriptor<byte[], byte[]> HEALTH = MethodDescriptor.<byte[], byte[]>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
@@ -48,10 +48,10 @@ final class Endpoint {
     private final Runnable whenReady;
 
     /// An application-supplied channel, or null. It is assumed to be connected, and is never closed.
-    private final @Nullable Channel given;
+    private final @Nullable Channel externalChannel;
 
     /// The close actions of the calls on an application-supplied channel, which stays open when this endpoint closes.
-    private final Set<Runnable> overGiven = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> externalCalls = ConcurrentHashMap.newKeySet();
 
     private final CallOptions options;
     private final MemberState member = new MemberState();
@@ -80,11 +80,11 @@ final class Endpoint {
     /// The number of connections that the client has closed.
     private final AtomicInteger connection = new AtomicInteger();
     private final AtomicInteger openCalls = new AtomicInteger();
-    private volatile long heardNanos = System.nanoTime();
+    private volatile long lastResponseNanos = System.nanoTime();
 
     /// Whether a call has started since the last response. It stays set when a call times out, so that the peer is
     /// still probed.
-    private volatile boolean asked;
+    private volatile boolean awaitingResponse;
 
     Endpoint(
             EndpointAddress endpointAddress,
@@ -98,13 +98,13 @@ final class Endpoint {
         this.transportConfig = transportConfig;
         this.whenReady = whenReady;
         this.channel = connector.apply(endpointAddress);
-        this.given = null;
+        this.externalChannel = null;
         this.options = CallOptions.DEFAULT;
     }
 
     Endpoint(
             EndpointAddress endpointAddress,
-            Channel given,
+            Channel externalChannel,
             CallOptions options,
             Function<EndpointAddress, ManagedChannel> connector,
             ScheduledExecutorService timer,
@@ -114,17 +114,17 @@ final class Endpoint {
         this.timer = timer;
         this.transportConfig = transportConfig;
         this.whenReady = () -> {};
-        this.given = given;
+        this.externalChannel = externalChannel;
         this.options = options;
         this.ready = true;
     }
 
     /// Starts connecting.
     void start() {
-        if (given != null) {
+        if (externalChannel != null) {
             return;
         }
-        follow(current());
+        trackState(current());
         if (transportConfig.probing() != TransportConfig.Probing.NONE) {
             scheduleProbe(transportConfig.probeInterval().toNanos());
         }
@@ -153,8 +153,8 @@ final class Endpoint {
     }
 
     <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions callOptions) {
-        if (given != null) {
-            return given.newCall(method, callOptions);
+        if (externalChannel != null) {
+            return externalChannel.newCall(method, callOptions);
         }
         return current().newCall(method, callOptions);
     }
@@ -180,31 +180,31 @@ final class Endpoint {
     ///
     /// @param whenClosed ends the call if closing the endpoint does not; may run more than once
     void callBegins(Runnable whenClosed) {
-        if (given != null) {
-            overGiven.add(whenClosed);
+        if (externalChannel != null) {
+            externalCalls.add(whenClosed);
             if (isClosed()) {
                 transportConfig.executor().execute(whenClosed);
             }
         }
         boolean first = openCalls.getAndIncrement() == 0;
-        if (first && !asked) {
-            heardNanos = System.nanoTime(); // silence without calls does not count
+        if (first && !awaitingResponse) {
+            lastResponseNanos = System.nanoTime(); // silence without calls does not count
         }
-        asked = true;
+        awaitingResponse = true;
     }
 
     void callEnds(Runnable whenClosed) {
-        overGiven.remove(whenClosed);
+        externalCalls.remove(whenClosed);
         openCalls.decrementAndGet();
     }
 
     void heard() {
-        asked = false;
-        heardNanos = System.nanoTime();
+        awaitingResponse = false;
+        lastResponseNanos = System.nanoTime();
     }
 
     /// Stops accepting calls, and closes the connection after a grace period for those in flight.
-    void retire(Runnable whenGone) {
+    void retire(Runnable onClosed) {
         @Nullable ManagedChannel last;
         lock.lock();
         try {
@@ -219,7 +219,7 @@ final class Endpoint {
             later(
                     () -> {
                         close();
-                        whenGone.run();
+                        onClosed.run();
                     },
                     GRACE_NANOS);
         }
@@ -239,12 +239,12 @@ final class Endpoint {
         if (last != null) {
             last.shutdownNow();
         }
-        overGiven.forEach(transportConfig.executor()::execute);
+        externalCalls.forEach(transportConfig.executor()::execute);
     }
 
     /// Applies the channel's connectivity state, now and on every change.
     @SuppressWarnings("ReferenceEquality") // compares channel identity
-    private void follow(ManagedChannel current) {
+    private void trackState(ManagedChannel current) {
         boolean becameReady;
         boolean failed;
         lock.lock();
@@ -263,7 +263,7 @@ final class Endpoint {
                 retrying = true;
                 retryLater();
             }
-            current.notifyWhenStateChanged(state, () -> follow(current));
+            current.notifyWhenStateChanged(state, () -> trackState(current));
         } finally {
             lock.unlock();
         }
@@ -289,7 +289,7 @@ final class Endpoint {
     @GuardedBy("lock")
     private void retryLater() {
         long wait = retryMillis * ThreadLocalRandom.current().nextInt(80, 121) / 100;
-        retryMillis = Math.min(LAST_RETRY_MILLIS, retryMillis * 8 / 5);
+        retryMillis = Math.min(MAX_RETRY_MILLIS, retryMillis * 8 / 5);
         later(this::retry, TimeUnit.MILLISECONDS.toNanos(wait));
     }
 
@@ -327,8 +327,9 @@ final class Endpoint {
 
     private void probe() {
         long interval = transportConfig.probeInterval().toNanos();
-        long silent = System.nanoTime() - heardNanos;
-        boolean wanted = transportConfig.probing() == TransportConfig.Probing.ALL || openCalls.get() > 0 || asked;
+        long silent = System.nanoTime() - lastResponseNanos;
+        boolean wanted =
+                transportConfig.probing() == TransportConfig.Probing.ALL || openCalls.get() > 0 || awaitingResponse;
         if (!ready || !wanted || silent < interval) {
             if (!isClosed()) {
                 scheduleProbe(ready && wanted ? interval - silent : interval);
@@ -336,9 +337,9 @@ final class Endpoint {
             return;
         }
         var probed = current();
-        long heardBefore = heardNanos;
+        long responseNanosBefore = lastResponseNanos;
         checkHealth(probed, status -> {
-            if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && heardNanos == heardBefore) {
+            if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && lastResponseNanos == responseNanosBefore) {
                 restart(probed);
             } else {
                 heard();
@@ -387,14 +388,14 @@ final class Endpoint {
                 connection.incrementAndGet();
                 fresh = connector.apply(endpointAddress);
                 channel = fresh;
-                asked = false;
+                awaitingResponse = false;
             }
         } finally {
             lock.unlock();
         }
         hung.shutdownNow();
         if (fresh != null) {
-            follow(fresh);
+            trackState(fresh);
         }
     }
 

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 /// connection is lost or fails, since the host may have moved. Thread-safe: the listener is its only mutable state.
 final class HostNameResolver extends NameResolver {
     private final EndpointAddress endpointAddress;
-    private final Executor mayWait;
+    private final Executor blockingExecutor;
     private volatile @Nullable Listener2 listener;
 
     /// Creates a resolver that has not started.
     ///
-    /// @param mayWait runs the blocking DNS lookups
-    HostNameResolver(EndpointAddress endpointAddress, Executor mayWait) {
+    /// @param blockingExecutor runs the blocking DNS lookups
+    HostNameResolver(EndpointAddress endpointAddress, Executor blockingExecutor) {
         this.endpointAddress = endpointAddress;
-        this.mayWait = mayWait;
+        this.blockingExecutor = blockingExecutor;
     }
 
     @Override
@@ -39,21 +39,21 @@ final class HostNameResolver extends NameResolver {
 
     @Override
     public void refresh() {
-        mayWait.execute(this::look);
+        blockingExecutor.execute(this::resolve);
     }
 
-    private void look() {
-        var told = listener;
-        if (told == null) {
+    private void resolve() {
+        var target = listener;
+        if (target == null) {
             return;
         }
         try {
             var found = Arrays.stream(InetAddress.getAllByName(endpointAddress.host()))
                     .map(each -> new EquivalentAddressGroup(new InetSocketAddress(each, endpointAddress.port())))
                     .toList();
-            told.onResult(result(found));
+            target.onResult(result(found));
         } catch (UnknownHostException e) {
-            told.onError(Status.UNAVAILABLE
+            target.onError(Status.UNAVAILABLE
                     .withDescription("no such host: " + endpointAddress.host())
                     .withCause(e));
         }

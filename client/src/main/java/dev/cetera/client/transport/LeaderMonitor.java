@@ -134,7 +134,7 @@ final class LeaderMonitor {
                 endpoint.member().update(revealed);
                 checkQuorum(endpoint);
                 activate();
-            } else if (UnaryCall.comesFromTheMember(status.getCode())) {
+            } else if (UnaryCall.isMemberResponse(status.getCode())) {
                 endpoint.member().update(Availability.SERVING);
             }
             onDone.accept(revealed == Availability.LEADERLESS);

@@ -50,7 +50,7 @@ public final class StreamCall<Q, A> {
     private volatile @Nullable ClientCall<Q, A> call;
     private volatile @Nullable Endpoint endpoint;
     private volatile @Nullable ScheduledFuture<?> deadline;
-    private volatile @Nullable CallFailure ownEnd;
+    private volatile @Nullable CallFailure localFailure;
 
     /// The requests so far; null once the stream can no longer move to another endpoint.
     @GuardedBy("sending")
@@ -97,7 +97,7 @@ public final class StreamCall<Q, A> {
             } else if (replay != null && attempts > 0) {
                 replay.add(message);
             }
-            if (running != null && ownEnd == null && !finished.get()) {
+            if (running != null && localFailure == null && !finished.get()) {
                 running.sendMessage(message);
             }
         } finally {
@@ -111,7 +111,7 @@ public final class StreamCall<Q, A> {
         try {
             halfClosed = attempts > 0;
             var running = call;
-            if (running != null && ownEnd == null && !finished.get()) {
+            if (running != null && localFailure == null && !finished.get()) {
                 running.halfClose();
             }
         } finally {
@@ -154,7 +154,7 @@ public final class StreamCall<Q, A> {
         @Nullable ClientCall<Q, A> running;
         sending.lock();
         try {
-            ownEnd = failure;
+            localFailure = failure;
             running = call;
             if (running != null) {
                 running.cancel(failure.text(), null);
@@ -189,10 +189,10 @@ public final class StreamCall<Q, A> {
             if (failure == null) {
                 open(chosen, token);
             } else {
-                var why = Transport.failureOf(failure);
+                var loginFailure = Transport.failureOf(failure);
                 finish(
-                        why != null
-                                ? why
+                        loginFailure != null
+                                ? loginFailure
                                 : new CallFailure(Status.UNKNOWN.withCause(failure), CallFailure.Origin.REMOTE, false));
             }
         });
@@ -236,7 +236,7 @@ public final class StreamCall<Q, A> {
         try {
             started.start(responses, headers);
             call = started;
-            var ended = ownEnd;
+            var ended = localFailure;
             if (ended != null) {
                 started.cancel(ended.text(), null);
                 return 0;
@@ -275,7 +275,7 @@ public final class StreamCall<Q, A> {
     private boolean reopen(long pauseNanos) {
         sending.lock();
         try {
-            if (replay == null || ownEnd != null || attempts >= UnaryCall.MAX_ATTEMPTS) {
+            if (replay == null || localFailure != null || attempts >= UnaryCall.MAX_ATTEMPTS) {
                 return false;
             }
             call = null;
@@ -299,24 +299,24 @@ public final class StreamCall<Q, A> {
     }
 
     private final class ResponseListener extends ClientCall.Listener<A> implements MemberState.Evictable {
-        private final Endpoint asked;
+        private final Endpoint callee;
         private final String token;
         private volatile boolean responded;
         private volatile boolean evicted;
         private volatile boolean closed;
 
-        ResponseListener(Endpoint asked, String token) {
-            this.asked = asked;
+        ResponseListener(Endpoint callee, String token) {
+            this.callee = callee;
             this.token = token;
         }
 
         /// Makes the stream evictable. Streams do not require a leader by default, so a probe checks for one.
         void monitor() {
-            transport.monitor().register(asked, this);
+            transport.monitor().register(callee, this);
             if (closed || (responded && Requests.isTransfer(method))) {
-                asked.member().calls.remove(this);
+                callee.member().calls.remove(this);
             } else if (transport.monitor().covers(settings)) {
-                transport.monitor().probeIfDue(asked);
+                transport.monitor().probeIfDue(callee);
             }
         }
 
@@ -351,38 +351,38 @@ public final class StreamCall<Q, A> {
                 sending.unlock();
             }
             if (Requests.isTransfer(method)) {
-                asked.member().calls.remove(this);
+                callee.member().calls.remove(this);
             }
             return responded;
         }
 
         @Override
         public void onHeaders(Metadata headers) {
-            asked.heard();
+            callee.heard();
         }
 
         @Override
         public void onMessage(A message) {
-            asked.heard();
+            callee.heard();
             if (responded || acceptFirstResponse()) {
                 listener.message(StreamCall.this, message);
             }
         }
 
         @Override
-        public void onClose(Status told, Metadata trailers) {
-            var status = evicted ? CallFailure.EVICTED : CallFailure.named(told);
+        public void onClose(Status received, Metadata trailers) {
+            var status = evicted ? CallFailure.EVICTED : CallFailure.named(received);
             closed = true;
-            asked.member().calls.remove(this);
-            asked.callEnds(closing);
-            var own = ownEnd;
+            callee.member().calls.remove(this);
+            callee.callEnds(closing);
+            var own = localFailure;
             if (own != null) {
                 finish(own);
             } else if (transport.closed()) {
                 finish(CallFailure.CLOSED);
             } else if (status.isOk()) {
                 finish(null);
-            } else if (!(evicted ? reopen(0) : redirect(asked, status))) {
+            } else if (!(evicted ? reopen(0) : redirect(callee, status))) {
                 var failure = MessageSizeErrors.received(status, true);
                 if (failure.isStaleToken()) {
                     transport.refuse(token);

@@ -35,11 +35,11 @@ public final class Transport {
     private final LeaderMonitor monitor;
     private final AuthTokenCache tokens;
     /// Endpoints outside the balancer, used only by calls that name them.
-    private final ConcurrentHashMap<String, Endpoint> others = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, Endpoint> namedEndpoints = new ConcurrentHashMap<>();
     /// The transports over application-supplied channels. They share this one's timer and close with it.
-    private final Queue<Transport> overOthers = new ConcurrentLinkedQueue<>();
+    private final Queue<Transport> externalTransports = new ConcurrentLinkedQueue<>();
     /// Delayed tasks and close hooks. Closing the client stops the timer and runs them all.
-    private final Set<Runnable> pausing = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> delayedTasks = ConcurrentHashMap.newKeySet();
 
     public Transport(TransportConfig transportConfig) {
         this(transportConfig, timer());
@@ -57,7 +57,7 @@ public final class Transport {
         this.connector = new ChannelFactory(transportConfig);
         this.balancer = new Balancer(this::endpoint, transportConfig.executor());
         this.monitor = new LeaderMonitor(this, balancer);
-        this.tokens = new AuthTokenCache(this::loginForAll, transportConfig.executor());
+        this.tokens = new AuthTokenCache(this::loginInRootContext, transportConfig.executor());
     }
 
     private static ScheduledThreadPoolExecutor timer() {
@@ -80,7 +80,7 @@ public final class Transport {
                 other.connector::connect,
                 timer,
                 transportConfig));
-        overOthers.add(other);
+        externalTransports.add(other);
         if (closed()) {
             other.end();
         }
@@ -92,12 +92,12 @@ public final class Transport {
     }
 
     private Endpoint other(String text) {
-        var made = endpoint(EndpointAddress.parse(text));
-        made.start();
+        var created = endpoint(EndpointAddress.parse(text));
+        created.start();
         if (closed()) {
-            made.close();
+            created.close();
         }
-        return made;
+        return created;
     }
 
     private void becameReady() {
@@ -167,7 +167,7 @@ public final class Transport {
         var usable = balancer.endpoints();
         if (named != null) {
             var listed = balancer.named(named);
-            var only = listed != null ? listed : others.get(named);
+            var only = listed != null ? listed : namedEndpoints.get(named);
             usable = only == null ? List.of() : List.of(only);
         }
         if (usable.isEmpty() || usable.stream().anyMatch(Endpoint::ready)) {
@@ -251,23 +251,23 @@ public final class Transport {
 
     /// Runs `task` once, as soon as the client is closed.
     public void whenClosed(Runnable task) {
-        pausing.add(task);
+        delayedTasks.add(task);
         if (closed()) {
-            goOn(task);
+            runOnce(task);
         }
     }
 
     /// Runs `task` once, after a delay or as soon as the client is closed, so that callers who depend on it never hang.
     public void afterPause(Runnable task, long nanos) {
-        pausing.add(task);
+        delayedTasks.add(task);
         // Checked after the task is registered, so that a concurrent close is not missed.
-        if (schedule(() -> goOn(task), nanos) == null || closed()) {
-            goOn(task);
+        if (schedule(() -> runOnce(task), nanos) == null || closed()) {
+            runOnce(task);
         }
     }
 
-    private void goOn(Runnable task) {
-        if (pausing.remove(task)) {
+    private void runOnce(Runnable task) {
+        if (delayedTasks.remove(task)) {
             task.run();
         }
     }
@@ -296,14 +296,14 @@ public final class Transport {
 
     public void close() {
         end();
-        overOthers.forEach(Transport::end);
+        externalTransports.forEach(Transport::end);
         timer.shutdownNow();
     }
 
     private void end() {
         balancer.close();
-        pausing.forEach(task -> transportConfig.executor().execute(() -> goOn(task)));
-        others.values().forEach(Endpoint::close);
+        delayedTasks.forEach(task -> transportConfig.executor().execute(() -> runOnce(task)));
+        namedEndpoints.values().forEach(Endpoint::close);
         connector.close();
     }
 
@@ -334,7 +334,7 @@ public final class Transport {
         }
         var endpoint = balancer.named(named);
         if (endpoint == null) {
-            endpoint = others.computeIfAbsent(named, this::other);
+            endpoint = namedEndpoints.computeIfAbsent(named, this::other);
         }
         return endpoint.ready() ? endpoint : null;
     }
@@ -360,23 +360,23 @@ public final class Transport {
 
     /// Authenticates in the root context. In the first caller's context, that caller's deadline would fail all
     /// calls that wait for the token.
-    private CompletableFuture<String> loginForAll() {
-        var his = Context.ROOT.attach();
+    private CompletableFuture<String> loginInRootContext() {
+        var previous = Context.ROOT.attach();
         try {
             return login();
         } finally {
-            Context.ROOT.detach(his);
+            Context.ROOT.detach(previous);
         }
     }
 
     private CompletableFuture<String> login() {
-        var who = transportConfig.login();
-        if (who == null) {
+        var credentials = transportConfig.login();
+        if (credentials == null) {
             return CompletableFuture.completedFuture(AuthTokenCache.NONE);
         }
         var request = AuthenticateRequest.newBuilder()
-                .setName(who.user())
-                .setPassword(who.password())
+                .setName(credentials.user())
+                .setPassword(credentials.password())
                 .build();
         var limit = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(30));
         return call(

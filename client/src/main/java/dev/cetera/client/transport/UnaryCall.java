@@ -151,11 +151,11 @@ final class UnaryCall<Q, A> {
             if (failure == null) {
                 send(chosen, token);
             } else {
-                var why = Transport.failureOf(failure);
+                var loginFailure = Transport.failureOf(failure);
                 // The failure's `sent` flag describes the login, not this request.
                 fail(
-                        why != null
-                                ? new CallFailure(why.status(), why.origin(), false, inDoubt)
+                        loginFailure != null
+                                ? new CallFailure(loginFailure.status(), loginFailure.origin(), false, inDoubt)
                                 : new CallFailure(Status.UNKNOWN.withCause(failure), CallFailure.Origin.REMOTE, false));
             }
         });
@@ -197,17 +197,17 @@ final class UnaryCall<Q, A> {
         chosen.callBegins(next);
         var listener = new ResponseListener(chosen, tracer);
         ClientCall<Q, A> started;
-        boolean begun = false; // once started, gRPC calls onClose
+        boolean callStarted = false; // once started, gRPC calls onClose
         try {
             started = chosen.newCall(method, options);
             call = started;
             started.start(listener, headers);
-            begun = true;
+            callStarted = true;
             started.request(2);
             started.sendMessage(request);
             started.halfClose();
         } catch (Throwable e) { // the caller would otherwise wait forever
-            if (!begun) {
+            if (!callStarted) {
                 chosen.callEnds(next);
             }
             fail(transport.closed() ? CallFailure.CLOSED : CallFailure.notHandedOver(e));
@@ -222,22 +222,22 @@ final class UnaryCall<Q, A> {
     }
 
     /// Handles the end of one attempt.
-    private void ended(Endpoint asked, Status status, boolean written, @Nullable A answer) {
-        boolean redirected = isForAnotherMember(asked, status);
+    private void ended(Endpoint callee, Status status, boolean written, @Nullable A response) {
+        boolean redirected = isForAnotherMember(callee, status);
         boolean sent = written && !redirected;
         // A request that timed out may still be queued for sending, although no headers were written yet.
         everSent |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
         call = null;
         mayHaveArrived = everSent;
         if (status.isOk()) {
-            if (answer == null) {
+            if (response == null) {
                 fail(new CallFailure(
                         Status.INTERNAL.withDescription("unary call completed without a response message"),
                         CallFailure.Origin.REMOTE,
                         true));
             } else if (finished.compareAndSet(false, true)) {
-                finish(asked, Status.Code.OK);
-                reply.answered(answer, sentNanos);
+                finish(callee, Status.Code.OK);
+                reply.answered(response, sentNanos);
             }
             return;
         }
@@ -261,7 +261,7 @@ final class UnaryCall<Q, A> {
                 attempt();
             }
         } else {
-            fail(inDoubt ? failure.afterAnother() : failure);
+            fail(inDoubt ? failure.withEarlierAttemptInDoubt() : failure);
         }
     }
 
@@ -309,7 +309,7 @@ final class UnaryCall<Q, A> {
         reply.failed(new CallFailure(failure.status(), failure.origin(), sent, failure.inDoubt()));
     }
 
-    private void finish(@Nullable Endpoint asked, Status.Code code) {
+    private void finish(@Nullable Endpoint callee, Status.Code code) {
         var timer = deadline;
         if (timer != null) {
             timer.cancel(false);
@@ -319,7 +319,7 @@ final class UnaryCall<Q, A> {
                 .observer()
                 .ended(
                         method.getFullMethodName(),
-                        asked == null ? "" : asked.address().text(),
+                        callee == null ? "" : callee.address().text(),
                         code.name(),
                         System.nanoTime() - beganNanos,
                         attempts.get());
@@ -343,33 +343,33 @@ final class UnaryCall<Q, A> {
     /// Returns whether a status proves that the member responded. Timeouts, cancellations and connection failures
     /// are generated locally, and must not make a hung member appear alive. A member can return these codes too,
     /// but they are not counted.
-    static boolean comesFromTheMember(Status.Code code) {
+    static boolean isMemberResponse(Status.Code code) {
         return code != Status.Code.UNAVAILABLE
                 && code != Status.Code.DEADLINE_EXCEEDED
                 && code != Status.Code.CANCELLED;
     }
 
     private final class ResponseListener extends ClientCall.Listener<A> implements MemberState.Evictable {
-        private final Endpoint asked;
+        private final Endpoint callee;
         private final int connection;
         private final HeadersTracer tracer;
-        private @Nullable A answer;
+        private @Nullable A response;
         private volatile @Nullable ClientCall<Q, A> monitored;
         private volatile boolean evicted;
         private volatile boolean closed;
 
-        ResponseListener(Endpoint asked, HeadersTracer tracer) {
-            this.asked = asked;
-            this.connection = asked.connection();
+        ResponseListener(Endpoint callee, HeadersTracer tracer) {
+            this.callee = callee;
+            this.connection = callee.connection();
             this.tracer = tracer;
         }
 
         /// Makes the attempt evictable. It must have been handed to gRPC completely.
         void monitor(ClientCall<Q, A> started) {
             monitored = started;
-            transport.monitor().register(asked, this);
+            transport.monitor().register(callee, this);
             if (closed) {
-                asked.member().calls.remove(this);
+                callee.member().calls.remove(this);
             }
         }
 
@@ -389,23 +389,24 @@ final class UnaryCall<Q, A> {
 
         @Override
         public void onMessage(A message) {
-            answer = message;
+            response = message;
         }
 
         @Override
-        public void onClose(Status told, Metadata trailers) {
+        public void onClose(Status received, Metadata trailers) {
             closed = true;
             if (monitored != null) {
-                asked.member().calls.remove(this);
+                callee.member().calls.remove(this);
             }
-            var status =
-                    evicted && told.getCode() == Status.Code.CANCELLED ? CallFailure.EVICTED : CallFailure.named(told);
-            if (comesFromTheMember(status.getCode())) {
-                asked.heard();
+            var status = evicted && received.getCode() == Status.Code.CANCELLED
+                    ? CallFailure.EVICTED
+                    : CallFailure.named(received);
+            if (isMemberResponse(status.getCode())) {
+                callee.heard();
             }
-            asked.callEnds(next);
+            callee.callEnds(next);
             // A connection that the client closes may still flush a queued request.
-            ended(asked, status, tracer.sent || evicted || asked.connection() != connection, answer);
+            ended(callee, status, tracer.sent || evicted || callee.connection() != connection, response);
         }
     }
 }

@@ -5,13 +5,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The future of one [UnaryCall].
 final class UnaryCallFuture<A, R> extends CallFuture<R> {
-    private final TimedResponseMapper<A, R> answer;
-    private final Function<CallFailure, RuntimeException> words;
+    private final TimedResponseMapper<A, R> mapper;
+    private final Function<CallFailure, RuntimeException> exceptionFactory;
     private volatile @Nullable UnaryCall<?, A> call;
 
-    UnaryCallFuture(TimedResponseMapper<A, R> answer, Function<CallFailure, RuntimeException> words) {
-        this.answer = answer;
-        this.words = words;
+    UnaryCallFuture(TimedResponseMapper<A, R> mapper, Function<CallFailure, RuntimeException> exceptionFactory) {
+        this.mapper = mapper;
+        this.exceptionFactory = exceptionFactory;
     }
 
     void start(UnaryCall<?, A> started) {
@@ -21,14 +21,14 @@ final class UnaryCallFuture<A, R> extends CallFuture<R> {
 
     void answered(A message, long sentNanos) {
         try {
-            succeed(answer.of(message, sentNanos));
+            succeed(mapper.of(message, sentNanos));
         } catch (Throwable e) { // such as an OutOfMemoryError; no deadline remains to end the wait
             fail(e);
         }
     }
 
     void failed(CallFailure failure) {
-        fail(words.apply(failure));
+        fail(exceptionFactory.apply(failure));
     }
 
     @Override

@@ -171,16 +171,16 @@ class LeaseCacheTest {
     @Test
     void aScopeMeetsTheRangesThatItWritesIn() {
         var leasingKeys = KeyRange.prefix("m/");
-        assertThat(WriteSet.of(Op.put("m/1", "x")).meets(leasingKeys)).isTrue();
-        assertThat(WriteSet.of(Op.put("m", "x")).meets(leasingKeys)).isFalse();
-        assertThat(WriteSet.of(Op.delete(KeyRange.all())).meets(leasingKeys)).isTrue();
-        assertThat(WriteSet.of(Op.delete(KeyRange.from(Key.of("n")))).meets(leasingKeys))
+        assertThat(WriteSet.of(Op.put("m/1", "x")).overlaps(leasingKeys)).isTrue();
+        assertThat(WriteSet.of(Op.put("m", "x")).overlaps(leasingKeys)).isFalse();
+        assertThat(WriteSet.of(Op.delete(KeyRange.all())).overlaps(leasingKeys)).isTrue();
+        assertThat(WriteSet.of(Op.delete(KeyRange.from(Key.of("n")))).overlaps(leasingKeys))
                 .isFalse();
         assertThat(WriteSet.of(Op.delete(KeyRange.between(Key.of("a"), Key.of("m/"))))
-                        .meets(leasingKeys))
+                        .overlaps(leasingKeys))
                 .isFalse();
         assertThat(WriteSet.of(Txn.of(Txn.of().otherwise(Op.delete(KeyRange.prefix("m")))))
-                        .meets(leasingKeys))
+                        .overlaps(leasingKeys))
                 .isTrue();
         assertThat(WriteSet.of(Txn.of(Op.get(KeyRange.all()))).isEmpty()).isTrue();
     }
