@@ -168,10 +168,10 @@ class FailoverTest {
     private static void useStream(Client client, String method, FakeMember voter) throws Exception {
         switch (method) {
             case "Watch" -> {
-                try (var unused = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS)) {
-                    assertThat(voter.watchStreams.take().requests.take().hasCreateRequest())
-                            .isTrue();
-                }
+                var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
+                assertThat(voter.watchStreams.take().requests.take().hasCreateRequest())
+                        .isTrue();
+                watch.close();
             }
             case "LeaseKeepAlive" ->
                 assertThat(client.lease().keepAliveOnce(7).header().memberId()).isEqualTo(2);
@@ -182,10 +182,9 @@ class FailoverTest {
             }
             default -> {
                 var leader = new CompletableFuture<ElectionService.LeaderResponse>();
-                try (var unused = client.election().observe(Key.of("e"), leader::complete)) {
-                    assertThat(leader.get(30, TimeUnit.SECONDS).header().memberId())
-                            .isEqualTo(2);
-                }
+                var observing = client.election().observe(Key.of("e"), leader::complete);
+                assertThat(leader.get(30, TimeUnit.SECONDS).header().memberId()).isEqualTo(2);
+                observing.close();
             }
         }
     }
