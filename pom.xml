@@ -246,6 +246,10 @@
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->
               <LC_ALL>C.UTF-8</LC_ALL>
             </environmentVariables>
+            <systemPropertyVariables>
+              <!-- A test that hangs fails by its name. Long runs can set another value with -D. -->
+              <junit.jupiter.execution.timeout.default>20m</junit.jupiter.execution.timeout.default>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ import org.openqa.selenium.Keys;
 /// Chromium uses every view and makes every change of `ceteractl console`, on three members with mutual TLS and
 /// authentication.
 @Tag("interop")
+@Order(5)
 class ConsoleInteropTest {
     private static final String MARKUP = "<img src=x onerror=alert(1)>";
     private static final String CONFIG = "/app/config";

@@ -9,8 +9,10 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
+@Order(7)
 class ClusterSimulationTest {
     /// As in [SimulationTest].
     private static final long FIRST_SEED = Long.getLong("test.seed", 0);

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// `ceteractl cluster upgrade` and `downgrade` between real etcd releases, under constant writes.
 @Tag("interop")
+@Order(3)
 class ReleaseChangeInteropTest {
     /// The strict check would delay each change of membership until all members have been connected for 5 s.
     private static final String LENIENT = "--strict-reconfig-check=false";

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The archive, unpacked into a read-only directory whose path has a space, and run by a user without privileges or a
 /// writable `/tmp`.
 @Tag("interop")
+@Order(1)
 class ArchiveInteropTest {
     private static final String HOME = "/opt/read only/cetera";
     private static final String AS_NOBODY = "cd /srv/work; exec setpriv --reuid=nobody --regid=nogroup --clear-groups"
