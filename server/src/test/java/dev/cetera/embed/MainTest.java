@@ -458,7 +458,11 @@ final class MainTest {
         assertThat(fake.closed).isTrue();
     }
 
-    private Config withClientUrls(String urls, String... moreFlags) { var args = new ArrayList<>(List.of(arguments())); args.set(2, "--listen-client-urls=" + urls); args.addAll(List.of(moreFlags)); return ((Outcome.Run) CommandLine.read(args, Map.of())).config();
+    private Config withClientUrls(String urls, String... moreFlags) {
+        var args = new ArrayList<>(List.of(arguments()));
+        args.set(2, "--listen-client-urls=" + urls);
+        args.addAll(List.of(moreFlags));
+        return ((Outcome.Run) CommandLine.read(args, Map.of())).config();
     }
 
     /// A client that is refused fails over to another member; one that is accepted waits.
@@ -466,7 +470,8 @@ final class MainTest {
     void theClientPortIsReservedButRefusesConnectionsUntilTheMemberServes() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         int port = freePort();
-        var config = withClientUrls("http://" + QUIET + ":" + port, "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
+        var config = withClientUrls(
+                "http://" + QUIET + ":" + port, "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
         try (var cetera = Cetera.start(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
