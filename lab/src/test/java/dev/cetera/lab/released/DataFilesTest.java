@@ -127,7 +127,8 @@ class DataFilesTest {
         var data = directory.resolve("data");
 
         ceteractl("backup", "verify", "--from=" + backup);
-        ceteractl("backup", "restore", "--from=" + backup, "--bump-revision=0", "--data-dir=" + data);
+        ceteractl(
+                "backup", "restore", "--from=" + backup, "--to-revision=11", "--bump-revision=0", "--data-dir=" + data);
 
         assertContents(data, "6b7a59f8/backup.txt");
     }

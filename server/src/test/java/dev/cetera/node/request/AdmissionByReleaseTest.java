@@ -79,7 +79,7 @@ class AdmissionByReleaseTest {
         assertThat(error(
                         "Auth/Authenticate",
                         AuthenticateRequest.newBuilder().setName("u").setPassword("pw")))
-                .isEqualTo(Refusal.AUTH_FAILED.text());
+                .isEqualTo(Refusal.NO_PASSWORD_USER.text());
     }
 
     @Test
