@@ -13,7 +13,10 @@ import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.HashKVRequest;
+import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
@@ -82,6 +85,13 @@ enum KnownDifference {
                     s -> s.entersAtCetera() || s.topology().goReleases().first().since(V3_7),
                     "")),
 
+    SEVERAL_TXN_ERRORS(
+            "Transaction with an unreadable revision before an invalid put",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.is("Txn")
+                    && !s.entryBefore(V3_6)
+                    && mixed.failedWith("key not found|lease not found")
+                    && go.failedWith("required revision"))),
     EXTREME_LEASE_ID(
             "Client-chosen ID that is negative or the largest int64",
             new Harmful(
@@ -112,6 +122,12 @@ enum KnownDifference {
                                     "LeaseLeases"),
                     Errors.DENIED)),
 
+    KEEP_ALIVE_WITH_UNKNOWN_TOKEN(
+            "LeaseKeepAlive",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.is("LeaseKeepAlive")
+                    && mixed.succeeded()
+                    && go.failedWith(Client.STALE_TOKEN))),
     OPEN_ENDED_WATCH(
             "Open-ended watch",
             new Skipped(s -> s.entersAtCetera()
@@ -154,7 +170,8 @@ enum KnownDifference {
     CREDENTIALS_FIRST(
             "Invalid request with an invalid token; invalid `member add` without root",
             new Answered((s, mixed, go) -> s.entersAtCetera()
-                    && mixed.failedWith(s.is("MemberAdd") ? Errors.DENIED : "invalid auth token")
+                    && mixed.failedWith(
+                            s.is("MemberAdd") ? Errors.DENIED + "|user name not found" : "invalid auth token")
                     && go.failedWith(Errors.INVALID))),
 
     TRANSFER_TO_NON_MEMBER(
@@ -174,6 +191,17 @@ enum KnownDifference {
                             && (s.is("MemberPromote") || s.has(MemberAddRequest.class, MemberAddRequest::getIsLearner)),
                     "learners need cluster version")),
 
+    UPDATE_OF_LEARNER(
+            "`member update` of a learner",
+            new Skipped(s -> s.anyBefore(V3_5)
+                    && s.has(
+                            MemberUpdateRequest.class,
+                            update -> s.topology().learners().stream().anyMatch(id -> id == update.getID())))),
+    PROMOTION_OF_LAGGING_VOTER(
+            "`member promote` of a voter that lags",
+            new Answered((s, mixed, go) -> s.is("MemberPromote")
+                    && mixed.failedWith("promote a learner member$")
+                    && go.failedWith("in sync with leader"))),
     FORWARDED_PROMOTION(
             "`member promote` at a follower, with auth enabled",
             new Skipped(s -> s.is("MemberPromote")
@@ -197,6 +225,16 @@ enum KnownDifference {
             new Skipped(s -> s.entersAtCeteraOf(V3_4)
                     && s.has(WatchCreateRequest.class, create -> create.getStartRevision() < 0))),
 
+    SNAPSHOT_AT_LEARNER(
+            "Snapshot at a learner",
+            new Answered((s, _, go) ->
+                    s.entersAtCeteraOf(V3_4) && s.is("Snapshot") && go.failedWith("not supported for learner"))),
+    HASH_AT_COMPACTED_REVISION(
+            "HashKV at exactly the compacted revision",
+            new Answered((s, mixed, go) -> s.entersAtCeteraOf(V3_4)
+                    && mixed.response() instanceof HashKVResponse hash
+                    && s.has(HashKVRequest.class, request -> request.getRevision() == hash.getCompactRevision())
+                    && go.failedWith("has been compacted"))),
     OPEN_STATUS(
             "Status and MemberList, with auth enabled",
             new Refused(
@@ -221,6 +259,10 @@ enum KnownDifference {
                     && !s.anyBefore(V3_5)
                     && s.is("UserChangePassword")
                     && s.newPassword().isEmpty())),
+    NO_PASSWORD_AT_3_3(
+            "`user add --no-password` (a 3.4 field)",
+            new Skipped(s -> s.anyBefore(V3_4)
+                    && s.has(AuthUserAddRequest.class, add -> add.getOptions().getNoPassword()))),
     TOKEN_DURING_UPGRADE(
             "Simple token of another member, while 3.4 and 3.5 members run together",
             new Skipped(s -> s.spans(V3_5)

@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
 import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
@@ -32,6 +33,8 @@ import java.util.TreeSet;
 /// @param items the items by name, such as `key /app/1` or `user alice`; the first word is the kind
 /// @param complete false for a learner, which serves only its keys
 record MemberState(SortedMap<String, String> items, boolean complete) {
+    private static final int HASH_OF_NO_KEYS = 1084519789;
+
     private static final Request ALL_KEYS = new Request(
             "Range",
             RangeRequest.newBuilder()
@@ -56,7 +59,7 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
         }
         items.put("leases", served(client, member, "LeaseLeases"));
         items.put("members", served(client, member, "MemberList"));
-        Outcome hash = client.sendAsRoot(member, Request.empty("HashKV"));
+        Outcome hash = currentHash(client, member);
         items.put("history", hash.response() instanceof HashKVResponse response ? text(response) : hash.toString());
         Outcome snapshot = client.sendAsRoot(member, Request.empty("Snapshot"));
         if (snapshot.response() instanceof SnapshotResponse response) {
@@ -66,6 +69,21 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
             items.put("backend", snapshot.toString());
         }
         return new MemberState(items, true);
+    }
+
+    /// From 3.5 on, etcd caches the hash of a compaction at revision 0, and returns it for "the current revision" until
+    /// it restarts. That hash covers no key, so it is requested again by number.
+    private static Outcome currentHash(Client client, int member) {
+        Outcome hash = client.sendAsRoot(member, Request.empty("HashKV"));
+        if (hash.response() instanceof HashKVResponse response
+                && response.getHash() == HASH_OF_NO_KEYS
+                && response.getCompactRevision() < 0) {
+            var request = HashKVRequest.newBuilder()
+                    .setRevision(response.getHeader().getRevision())
+                    .build();
+            return client.sendAsRoot(member, new Request("HashKV", request));
+        }
+        return hash;
     }
 
     /// Returns the names of the items that differ.

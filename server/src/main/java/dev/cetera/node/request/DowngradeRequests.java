@@ -64,7 +64,7 @@ final class DowngradeRequests {
         }
         if (now.downgradeTarget() != null) {
             propose(null, now, callback);
-        } else if (Feature.DOWNGRADE.in(now.version())) {
+        } else if (Feature.DOWNGRADE.in(engine.release())) {
             callback.done(response(now));
         } else {
             callback.refused(Refusal.NO_INFLIGHT_DOWNGRADE);
@@ -83,9 +83,10 @@ final class DowngradeRequests {
         return version != null ? version.withoutPatch() : Version.parse(text + ".0");
     }
 
-    private static DowngradeResponse response(Membership now) {
+    /// Like the result of a cancellation, the format follows the release, which is ahead of a provisional version.
+    private DowngradeResponse response(Membership now) {
         var version = now.version();
-        var text = version == null ? "" : Feature.DOWNGRADE.in(version) ? version.shortText() : version.text();
+        var text = version == null ? "" : Feature.DOWNGRADE.in(engine.release()) ? version.shortText() : version.text();
         return DowngradeResponse.newBuilder().setVersion(text).build();
     }
 }
