@@ -214,6 +214,22 @@ class ReleaseInClusterTest {
     }
 
     @Test
+    void cancellingWithoutADowngradeSucceedsAtTheProvisionalVersionOf36() throws Exception {
+        try (var cluster = new InMemoryCluster("a", "b", "c")) {
+            cluster.release = "3.6.14";
+            for (var name : List.of("a", "b")) {
+                cluster.one(name).configure("initial-cluster-release", "3.6");
+                cluster.one(name).start();
+            }
+            cluster.untilLed();
+
+            assertThat(downgrade(cluster, DowngradeAction.CANCEL, "").values)
+                    .extracting(DowngradeResponse::getVersion)
+                    .containsExactly("3.0");
+        }
+    }
+
+    @Test
     void aSnapshotForAnotherMemberDescribesExactlyItsBackend() throws Exception {
         try (var cluster = started("3.7", "3.7", "3.7")) {
             var leader = cluster.leader();
