@@ -5,7 +5,6 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.Connections;
-import dev.cetera.net.HandshakeTask;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.tls.HandshakeErrors;
 import dev.cetera.tls.ServerNames;
@@ -18,6 +17,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.util.List;
+import java.util.concurrent.Executor;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -93,9 +93,14 @@ final class TlsDetector extends ByteToMessageDecoder {
         deadline.stop();
         var pipeline = ctx.pipeline();
         if (in.getByte(in.readerIndex()) == HANDSHAKE) {
-            var steps = HandshakeTask.executor(context.handshakes(), ctx.channel());
+            // Skip the handshake tasks of connections that closed while queued, so that they do not delay others.
+            Executor whileOpen = task -> context.handshakes().execute(() -> {
+                if (ctx.channel().isOpen()) {
+                    task.run();
+                }
+            });
             var handler = tls.newHandler(
-                    ctx.alloc(), protocols, steps, context.times().firstBytesMillis());
+                    ctx.alloc(), protocols, whileOpen, context.times().firstBytesMillis());
             var verifier = new ClientCertVerifier(tls, context.endpoint(), ServerNames.requested(in), handlerFactory);
             pipeline.addAfter(ctx.name(), null, verifier);
             pipeline.addAfter(ctx.name(), null, handler);

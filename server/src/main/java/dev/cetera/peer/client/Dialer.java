@@ -1,7 +1,6 @@
 package dev.cetera.peer.client;
 
 import dev.cetera.net.EventLoops;
-import dev.cetera.net.HandshakeTask;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.HandshakeErrors;
@@ -158,11 +157,7 @@ public final class Dialer {
     private static ChannelHandler handshake(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
             throws TlsException {
         return tls.newHandler(
-                channel.alloc(),
-                HandshakeTask.executor(eventLoops.membersHandshakes(), channel),
-                url.host(),
-                url.port(),
-                HANDSHAKE_MILLIS);
+                channel.alloc(), eventLoops.membersHandshakes(), url.host(), url.port(), HANDSHAKE_MILLIS);
     }
 
     private static void completeAfterHandshake(
