@@ -204,7 +204,7 @@ final class NetworkFaults {
                     links.addAll(bothDirections(member, other));
                 }
             }
-            links.addAll(bothDirections(Network.SOMEBODY, member));
+            links.addAll(bothDirections(Network.UNKNOWN, member));
         }
         return links;
     }

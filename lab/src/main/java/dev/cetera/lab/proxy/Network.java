@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 
 /// The conditions of the links between named endpoints. Initially no link has faults.
 ///
-/// A peer is identified from its requests. Until one of them names its sender, the sender is [#SOMEBODY].
+/// A peer is identified from its requests. Until one of them names its sender, the sender is [#UNKNOWN].
 ///
 /// Guarded by its own monitor.
 public final class Network implements AutoCloseable {
     /// The name of an unidentified sender.
-    public static final String SOMEBODY = "somebody";
+    public static final String UNKNOWN = "unknown";
 
     private record Pair(String from, String to) {}
 
@@ -39,7 +39,7 @@ public final class Network implements AutoCloseable {
     /// Starts a peer proxy from `entrance` to the server `to`, which listens on the loopback `port`.
     /// [PeerRequestInspector] identifies the sender of each connection.
     public synchronized Proxy peers(String to, ServerSocket entrance, int port) {
-        return proxy(SOMEBODY, to, entrance, port);
+        return proxy(UNKNOWN, to, entrance, port);
     }
 
     /// Starts a client proxy, like [#peers], but attributes every connection to `from`.
@@ -132,7 +132,7 @@ public final class Network implements AutoCloseable {
     }
 
     String nameOf(String identity) {
-        return names.getOrDefault(identity, SOMEBODY);
+        return names.getOrDefault(identity, UNKNOWN);
     }
 
     synchronized void snapshotBegins(String to) {

@@ -51,7 +51,7 @@ final class Pipe {
         this.source = source;
         this.sink = sink;
         this.direction = direction;
-        this.sniffs = direction == Direction.REQUESTS && proxyConnection.from().equals(Network.SOMEBODY);
+        this.sniffs = direction == Direction.REQUESTS && proxyConnection.from().equals(Network.UNKNOWN);
         this.reader = Thread.ofVirtual().name("read " + direction).unstarted(this::read);
         this.writer = Thread.ofVirtual().name("write " + direction).unstarted(this::write);
     }

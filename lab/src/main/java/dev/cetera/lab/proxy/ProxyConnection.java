@@ -36,7 +36,7 @@ final class ProxyConnection {
         responsePipe.begin();
     }
 
-    /// Returns the name of the endpoint that opened the connection, which is [Network#SOMEBODY] for an unidentified
+    /// Returns the name of the endpoint that opened the connection, which is [Network#UNKNOWN] for an unidentified
     /// peer.
     String from() {
         String memberId = identity;

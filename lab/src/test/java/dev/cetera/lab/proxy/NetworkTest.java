@@ -35,7 +35,7 @@ class NetworkTest {
         private final Proxy proxy;
 
         Ends(String from) throws IOException {
-            proxy = from.equals(Network.SOMEBODY)
+            proxy = from.equals(Network.UNKNOWN)
                     ? network.peers("b", listen(), server.getLocalPort())
                     : network.clients(from, "b", listen(), server.getLocalPort());
         }
@@ -169,7 +169,7 @@ class NetworkTest {
         network.know("1f", "a");
         network.know("2e", "c");
         network.set("a", "b", Conditions.SILENT);
-        var ends = new Ends(Network.SOMEBODY);
+        var ends = new Ends(Network.UNKNOWN);
         Socket fromA = ends.call();
         Socket atA = ends.accept();
         // The first request names nobody.
@@ -189,7 +189,7 @@ class NetworkTest {
     void aPeerThatIsCutOffIsResetOnceItIsKnown() throws Exception {
         network.know("1f", "a");
         network.setBetween("a", "b", Conditions.REFUSED);
-        var ends = new Ends(Network.SOMEBODY);
+        var ends = new Ends(Network.UNKNOWN);
         Socket fromA = ends.call();
         say(fromA, "POST /raft HTTP/1.1\r\nX-Server-From: 1f\r\n\r\n");
         assertReset(fromA);
@@ -226,7 +226,7 @@ class NetworkTest {
     void aSnapshotIsBrokenInItsMiddle() throws Exception {
         network.know("1f", "a");
         network.set("a", "b", Conditions.FAIR.withSnapshotsBrokenAfter(20_000));
-        var ends = new Ends(Network.SOMEBODY);
+        var ends = new Ends(Network.UNKNOWN);
         Socket caller = ends.call();
         Socket callee = ends.accept();
         say(caller, "POST /raft/snapshot HTTP/1.1\r\nX-Server-From: 1f\r\n\r\n");
