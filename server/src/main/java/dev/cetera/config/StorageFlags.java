@@ -77,7 +77,7 @@ final class StorageFlags {
                         MemberSetting.FORCE_NEW_CLUSTER,
                         "false",
                         SERVED,
-                        "Remove all other members and restart as a cluster of one."),
+                        "Remove all other members and restart as a cluster of one; ignored if repeated while a quorum responds."),
                 flag(
                         MemberSetting.UNSAFE_NO_FSYNC,
                         "false",

@@ -58,7 +58,7 @@ public record Program(String name, List<String> command, Map<String, String> env
     }
 
     /// As [#underLoad], for a member that serves few requests and lives for seconds. It starts with less CPU time:
-    /// without C2, without compiling by the cached profiles, and without verifying the cache.
+    /// it uses the serial collector and a later C1, and neither C2, the cached profiles nor cache verification.
     public static Program underTest() {
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
         String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"

@@ -24,9 +24,6 @@ public final class Writers implements AutoCloseable {
     /// @param pause the delay between two calls of one writer
     /// @param deadline the deadline of each call, which is how long a hung member stalls a writer
     public record Pace(int writers, Duration pause, Duration deadline) {
-        /// Fast enough to detect a gap of a few milliseconds, yet light enough to leave the CPU to the servers.
-        public static final Pace GENTLE = new Pace(4, Duration.ofMillis(2), Duration.ofSeconds(1));
-
         /// For tests that check results and measure no gaps. The deadline outlasts the pauses of a busy machine.
         public static final Pace LIGHT = new Pace(3, Duration.ofMillis(40), Duration.ofSeconds(2));
     }
