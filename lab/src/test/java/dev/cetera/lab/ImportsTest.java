@@ -59,7 +59,7 @@ class ImportsTest {
             "proxy\\..*", "node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
             "config|logs", "(?!golang|version).*",
-            "loop|memory|tls|metrics", "(?!x509|golang|version|config|logs).*");
+            "loop|memory|tls|metrics", "(?!x509|golang|version|heap|config|logs).*");
 
     private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 

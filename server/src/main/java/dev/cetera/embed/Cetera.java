@@ -197,6 +197,7 @@ public final class Cetera implements AutoCloseable {
         var access = new NodeFactory.PeerAccess(peerTransport, httpPeerClient, release, () -> listen(client));
         var running = factory.start(config, metrics, access, fatal);
         member = running;
+        running.join(eventLoops.heapPool());
         var node = running.node();
         httpPeerClient.identifyAs(node.memberId());
         follow(node);
@@ -375,6 +376,7 @@ public final class Cetera implements AutoCloseable {
         var gateway = new Gateway(
                         local, maxMessageBytes, ConnectionTimeouts.DEFAULT.requestMillis(), eventLoops.clientMemory())
                 .presenting(release);
+        gateway.join(eventLoops.heapPool());
         var port = MuxListener.forClients(
                 eventLoops,
                 addresses,
@@ -471,6 +473,7 @@ public final class Cetera implements AutoCloseable {
         follow("requests", eventLoops.clientMemory().requests());
         follow("streams", eventLoops.clientMemory().streams());
         follow("chunks", eventLoops.clientMemory().chunks());
+        metrics.memory.followPool(eventLoops.heapPool().limitBytes(), eventLoops.heapPool()::usedBytes);
         metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
         metrics.learners.isLearner.follow(() -> node.isLearner() ? 1 : 0);
         metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);

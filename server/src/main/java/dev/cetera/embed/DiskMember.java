@@ -6,6 +6,7 @@ import dev.cetera.config.Config.TickAdvance;
 import dev.cetera.config.Url;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.Reclaimer;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
@@ -180,6 +181,12 @@ final class DiskMember implements NodeFactory.Running {
     @Override
     public List<ServerServiceDefinition> services() {
         return List.of(new WatchService(watches.turns(), limits).definition());
+    }
+
+    @Override
+    public void join(HeapPool pool) {
+        member.join(pool);
+        watches.turns().memory().join(pool);
     }
 
     @Override

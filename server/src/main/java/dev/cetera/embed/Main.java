@@ -11,6 +11,7 @@ import dev.cetera.config.Note.Weight;
 import dev.cetera.discovery.ClusterFullException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.Logs;
 import dev.cetera.node.RemovedException;
@@ -213,7 +214,7 @@ public final class Main {
         LOG.info("setting maximum number of CPUs to " + processors + ", total number of available CPUs is "
                 + processors);
         // The JVM's out-of-memory message does not say how to raise the limit.
-        LOG.info("heap of at most " + (Runtime.getRuntime().maxMemory() >> 20)
+        LOG.info("heap of at most " + (HeapPlan.CURRENT.heapBytes() >> 20)
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
         if (isNew
                 && !joins

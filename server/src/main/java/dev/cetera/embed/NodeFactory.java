@@ -1,6 +1,7 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.Config;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
 import dev.cetera.node.spi.PeerClient;
@@ -30,6 +31,9 @@ interface NodeFactory {
 
         /// Returns the gRPC services that are not backed by [Node], namely the watch service.
         List<ServerServiceDefinition> services();
+
+        /// Makes the member's pooled memory budgets borrow from a pool.
+        default void join(HeapPool pool) {}
 
         /// Returns a future that completes when the member can serve clients, or fails if it never will.
         CompletableFuture<Void> ready();

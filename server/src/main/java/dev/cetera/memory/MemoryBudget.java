@@ -1,6 +1,8 @@
 package dev.cetera.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;
@@ -16,7 +18,7 @@ import java.util.function.LongSupplier;
 /// - When memory runs short, reservations that have waited for their client for a second are evicted.
 ///
 /// While less than a quarter is in use, one reservation may exceed the first two limits, so that a small heap can still
-/// receive the largest request.
+/// receive the largest request. The fractions refer to the current size of the budget's [HeapShare].
 ///
 /// Thread-safe. Each [Account] has its own lock, and no thread holds two of them.
 public final class MemoryBudget {
@@ -28,22 +30,27 @@ public final class MemoryBudget {
     /// The minimum interval between two searches for stalled reservations, which visit all of them.
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final long limitBytes;
+    private final HeapShare share;
     private final LongSupplier nanos;
     private final RefusalLog refusals;
     private final AtomicLong used = new AtomicLong();
     private final AtomicLong nextSearchNanos;
     private final Set<Account> accounts = ConcurrentHashMap.newKeySet();
 
-    public MemoryBudget(long limitBytes, LongSupplier nanos, RefusalLog refusals) {
-        this.limitBytes = limitBytes;
+    public MemoryBudget(HeapShare share, LongSupplier nanos, RefusalLog refusals) {
+        this.share = share;
         this.nanos = nanos;
         this.refusals = refusals;
         this.nextSearchNanos = new AtomicLong(nanos.getAsLong());
     }
 
+    void join(HeapPool pool) {
+        pool.add(share, used::get);
+    }
+
+    /// Returns the size that the budget has while no other one borrows from its pool.
     public long limitBytes() {
-        return limitBytes;
+        return share.maxBytes();
     }
 
     public long usedBytes() {
@@ -58,7 +65,7 @@ public final class MemoryBudget {
     /// Returns how much to reserve for a message whose length is declared but whose body has not arrived. Reserving
     /// in advance lets an admitted request complete; the cap keeps a false length from taking the whole budget.
     public long advance(long announcedBytes) {
-        return Math.min(announcedBytes, limitBytes / 4);
+        return Math.min(announcedBytes, share.limitBytes() / 4);
     }
 
     /// Opens the account of one connection.
@@ -73,7 +80,7 @@ public final class MemoryBudget {
     }
 
     void refused() {
-        refusals.refused(used.get(), limitBytes);
+        refusals.refused(used.get(), share.limitBytes());
     }
 
     void evictStalled() {
@@ -114,6 +121,12 @@ public final class MemoryBudget {
         }
 
         private boolean fits(long reservation, long account, long total) {
+            // The first check usually succeeds, and does not read the pool.
+            return fits(reservation, account, total, share.guaranteedBytes())
+                    || fits(reservation, account, total, share.limitBytes());
+        }
+
+        private static boolean fits(long reservation, long account, long total, long limitBytes) {
             long quarter = limitBytes / 4;
             if (total > limitBytes) {
                 return false;

@@ -1,6 +1,10 @@
 package dev.cetera.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.logs.Log;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -16,6 +20,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /// Limits inbound connections according to the heap and the open-file limit, reserving descriptors for the WAL, the
 /// backend and outbound peer connections. At the limit, new connections wait in the operating system's backlog until
@@ -41,8 +47,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// The number of file descriptors that each event loop uses on Linux.
     private static final long FILES_PER_LOOP = 3;
 
-    /// The heap budget per connection. An idle connection uses about a sixth of it.
-    private static final long HEAP_PER_CONNECTION = 64 << 10;
+    /// The estimated heap usage of an idle connection. Its calls count against other budgets.
+    private static final long CONNECTION_BYTES = 12 << 10;
 
     /// The time that a connection has to send its first request before it can be evicted.
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -55,18 +61,22 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// The counter that tracks a connection.
     private static final AttributeKey<Count> COUNTED = AttributeKey.valueOf(ConnectionLimit.class, "counted");
 
-    private final long most;
+    /// The current limit, which falls while other budgets borrow from the [HeapPool].
+    private final LongSupplier most;
+
+    private final HeapShare share;
+    private final long connectionBytes;
     private final Count count;
     private final AtomicBoolean warned = new AtomicBoolean();
 
     /// The connection count shared by the limits of one process.
     private static final class Count {
-        @GuardedBy("this")
-        private long open;
+        /// Changed under the lock; the pool reads it without.
+        private final AtomicLong open = new AtomicLong();
 
         /// The paused listening channels, each with the count below which it resumes accepting.
         @GuardedBy("this")
-        private final Map<Channel, Long> paused = new HashMap<>();
+        private final Map<Channel, LongSupplier> paused = new HashMap<>();
 
         /// The listening channels for which [#evictIdle] is running or scheduled.
         @GuardedBy("this")
@@ -77,12 +87,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         private final Map<Channel, Long> awaitingRequest = new LinkedHashMap<>();
 
         /// Counts a new connection. Returns false if the limit is reached and its listening channel is paused.
-        boolean enter(Channel connection, long most) {
+        boolean enter(Channel connection, LongSupplier most) {
             var listening = connection.parent();
             synchronized (this) {
-                open++;
                 awaitingRequest.put(connection, now(listening));
-                if (open < most) {
+                if (open.incrementAndGet() < most.getAsLong()) {
                     return true;
                 }
                 if (paused.put(listening, most) == null) {
@@ -105,6 +114,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         private void evictIdle(Channel listening) {
             var oldest = new ArrayList<Channel>();
             synchronized (this) {
+                resume(); // the limit may have risen
                 if (!paused.containsKey(listening)) {
                     evicting.remove(listening);
                     return;
@@ -112,7 +122,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
                 long now = now(listening);
                 for (var all = awaitingRequest.entrySet().iterator(); all.hasNext(); ) {
                     var each = all.next();
-                    if (now - each.getValue() < GRACE_NANOS || oldest.size() > open / EVICTION_DIVISOR) {
+                    if (now - each.getValue() < GRACE_NANOS || oldest.size() > open.get() / EVICTION_DIVISOR) {
                         break;
                     }
                     all.remove();
@@ -132,11 +142,15 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         }
 
         synchronized void leave(Channel connection) {
-            open--;
+            open.decrementAndGet();
             awaitingRequest.remove(connection);
+            resume();
+        }
+
+        private synchronized void resume() {
             for (var all = paused.entrySet().iterator(); all.hasNext(); ) {
                 var each = all.next();
-                if (open < each.getValue()) {
+                if (open.get() < each.getValue().getAsLong()) {
                     all.remove();
                     each.getKey().config().setAutoRead(true);
                 }
@@ -144,23 +158,41 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private ConnectionLimit(long most, Count count) {
+    private ConnectionLimit(LongSupplier most, HeapShare share, long connectionBytes, Count count) {
         this.most = most;
+        this.share = share;
+        this.connectionBytes = connectionBytes;
         this.count = count;
     }
 
     public ConnectionLimit(long most) {
-        this(most, new Count());
+        this(most, HeapShare.fixed(Long.MAX_VALUE), CONNECTION_BYTES);
+    }
+
+    /// Creates a limit of at most `most` connections, of which each takes `connectionBytes` of a share.
+    ConnectionLimit(long most, HeapShare share, long connectionBytes) {
+        this(() -> Math.min(most, share.limitBytes() / connectionBytes), share, connectionBytes, new Count());
     }
 
     /// Returns the limit that the process's open-file limit and heap size allow.
     static ConnectionLimit ofProcess() {
+        return ofProcess(1);
+    }
+
+    /// As [#ofProcess()], for a process that uses `sockets` sockets for each connection that it accepts.
+    static ConnectionLimit ofProcess(int sockets) {
         var system = ManagementFactory.getOperatingSystemMXBean();
         long reserved = reserved(Runtime.getRuntime().availableProcessors());
         long byFiles = system instanceof com.sun.management.UnixOperatingSystemMXBean unix
                 ? Math.max(1, unix.getMaxFileDescriptorCount() - reserved)
                 : Long.MAX_VALUE;
-        return new ConnectionLimit(Math.min(byFiles, Runtime.getRuntime().maxMemory() / HEAP_PER_CONNECTION));
+        var share = HeapPlan.CURRENT.newShare(Budget.CONNECTIONS);
+        return new ConnectionLimit(Math.max(1, byFiles / sockets), share, sockets * CONNECTION_BYTES);
+    }
+
+    /// Makes the connections borrow from a pool.
+    void join(HeapPool pool) {
+        pool.add(share, () -> count.open.get() * connectionBytes);
     }
 
     /// Returns the number of descriptors that are unavailable to client connections. There is one event loop per
@@ -171,12 +203,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Returns the higher limit for peers, which shares this limit's count.
     ConnectionLimit higher() {
-        return new ConnectionLimit(most + PEER_RESERVE, count);
-    }
-
-    /// Returns the limit for a process that opens one outgoing connection for each one that it accepts.
-    ConnectionLimit halved() {
-        return new ConnectionLimit(Math.max(1, most / 2));
+        return new ConnectionLimit(() -> most.getAsLong() + PEER_RESERVE, share, connectionBytes, count);
     }
 
     @Override
@@ -189,7 +216,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     void enter(Channel connection) {
         connection.attr(COUNTED).set(count);
         if (!count.enter(connection, most) && warned.compareAndSet(false, true)) {
-            LOG.warning(most + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
+            LOG.warning(count.open.get()
+                    + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
         }
         var _ = connection.closeFuture().addListener(_ -> count.leave(connection));
     }

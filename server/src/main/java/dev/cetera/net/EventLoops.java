@@ -1,5 +1,7 @@
 package dev.cetera.net;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.loop.BatchScope;
 import dev.cetera.memory.ClientMemory;
 import io.netty.channel.Channel;
@@ -63,7 +65,8 @@ public final class EventLoops implements AutoCloseable {
     private final ConnectionLimit membersLimit;
     private final AtomicLong unsent = new AtomicLong();
     private final ClientMemory clientMemory = ClientMemory.ofHeap();
-    private final ClientMemory peerMemory = ClientMemory.ofHeap();
+    private final ClientMemory peerMemory = ClientMemory.forPeers();
+    private final HeapPool heapPool = HeapPlan.CURRENT.newPool();
     private volatile @Nullable InetSocketAddress source;
 
     EventLoops(
@@ -85,6 +88,9 @@ public final class EventLoops implements AutoCloseable {
         this.membersHandshakes = threads("tls-member", 1);
         this.limit = limit;
         this.membersLimit = limit.higher();
+        limit.join(heapPool);
+        clientMemory.join(heapPool);
+        peerMemory.join(heapPool);
     }
 
     private static EventLoopGroup loops(String name, int threads, IoHandlerFactory io) {
@@ -115,7 +121,7 @@ public final class EventLoops implements AutoCloseable {
 
     /// As [#best()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
-        return best(ConnectionLimit.ofProcess().halved());
+        return best(ConnectionLimit.ofProcess(2));
     }
 
     /// As [#best()], with the given connection limit.
@@ -226,6 +232,11 @@ public final class EventLoops implements AutoCloseable {
     /// Returns the number of response bytes that gRPC has buffered, across all ports.
     public AtomicLong unsent() {
         return unsent;
+    }
+
+    /// Returns the pool from which the connections and calls borrow. A member adds its other pooled budgets.
+    public HeapPool heapPool() {
+        return heapPool;
     }
 
     /// Returns the budgets for calls on the client ports.

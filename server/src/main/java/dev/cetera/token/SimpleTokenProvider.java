@@ -1,5 +1,7 @@
 package dev.cetera.token;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,7 +49,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     /// @param nanos the clock
     /// @param random the source of tokens, which must be unpredictable
     public SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random) {
-        this(ttlNanos, nanos, random, Runtime.getRuntime().maxMemory() / 16);
+        this(ttlNanos, nanos, random, HeapPlan.CURRENT.bytes(Budget.SIMPLE_TOKENS));
     }
 
     SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random, long limitBytes) {

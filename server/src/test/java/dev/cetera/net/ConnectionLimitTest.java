@@ -3,6 +3,8 @@ package dev.cetera.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.KeepAlive;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.http.BusyThreads;
 import dev.cetera.http.HttpPipeline;
 import dev.cetera.listener.MuxListener;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -138,6 +141,27 @@ class ConnectionLimitTest {
         pass(2 * ConnectionLimit.GRACE_NANOS);
         assertThat(dawdling.isOpen()).isFalse();
         assertThat(sending.isOpen()).isTrue();
+    }
+
+    @Test
+    void acceptingResumesWhenThePoolHasMemoryAgain() {
+        var pool = new HeapPool(10);
+        var borrowed = new AtomicLong(10);
+        pool.add(new HeapShare(0, 10), borrowed::get);
+        var pooled = new ConnectionLimit(100, new HeapShare(1, 11), 1);
+        pooled.join(pool);
+
+        var connection = new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false);
+        pooled.enter(connection);
+        ConnectionLimit.asked(connection);
+        pass(ConnectionLimit.GRACE_NANOS);
+        assertThat(listening.config().isAutoRead()).isFalse();
+
+        borrowed.set(0);
+        pass(ConnectionLimit.GRACE_NANOS);
+        assertThat(listening.config().isAutoRead()).isTrue();
+        pooled.enter(new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false));
+        assertThat(pool.usedBytes()).isOne();
     }
 
     @Test

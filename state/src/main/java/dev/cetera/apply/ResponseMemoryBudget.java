@@ -1,5 +1,7 @@
 package dev.cetera.apply;
 
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.heap.HeapSize;
 import dev.cetera.schema.KeyValue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,35 +22,31 @@ public final class ResponseMemoryBudget {
     /// The heap overhead of a key-value, excluding its bytes.
     private static final long OBJECT_BYTES = 32;
 
-    private final long bytes;
+    private final HeapShare heapShare;
     private final long freeBytes;
     private final AtomicLong reserved = new AtomicLong();
 
     public ResponseMemoryBudget(long bytes) {
-        this(bytes, FREE_BYTES);
+        this(HeapShare.fixed(bytes), FREE_BYTES);
     }
 
-    private ResponseMemoryBudget(long bytes, long freeBytes) {
-        this.bytes = bytes;
+    /// Creates a budget of the size of a share.
+    ///
+    /// @param freeBytes the size up to which a response needs no reservation
+    public ResponseMemoryBudget(HeapShare heapShare, long freeBytes) {
+        this.heapShare = heapShare;
         this.freeBytes = freeBytes;
     }
 
-    /// Returns a budget of the given fraction of the maximum heap.
-    public static ResponseMemoryBudget ofHeap(double share) {
-        return ofHeap(share, FREE_BYTES);
-    }
-
-    /// Like [#ofHeap(double)], with a custom free size.
-    ///
-    /// @param freeBytes the size up to which a response needs no reservation
-    static ResponseMemoryBudget ofHeap(double share, long freeBytes) {
-        return new ResponseMemoryBudget((long) (Runtime.getRuntime().maxMemory() * share), freeBytes);
+    /// Makes this budget borrow from a pool.
+    public void join(HeapPool pool) {
+        pool.add(heapShare, reserved::get);
     }
 
     /// Reserves bytes until they are released with [#giveBack]. Returns false if they are not available. Reserving
     /// 0 always succeeds.
     public boolean tryTake(long some) {
-        if (some == 0 || reserved.addAndGet(some) <= bytes) {
+        if (some == 0 || heapShare.allows(reserved.addAndGet(some))) {
             return true;
         }
         reserved.addAndGet(-some);

@@ -1,5 +1,7 @@
 package dev.cetera.apply;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.lease.LeaseLimits;
 import dev.cetera.mvcc.StoreLimits;
 
@@ -8,8 +10,7 @@ import dev.cetera.mvcc.StoreLimits;
 /// @param freeAnswerBytes the size up to which a response does not count against the [ResponseMemoryBudget]
 /// @param memoryBytes the [StateMemory] usage above which a member stops proposing requests that grow the state
 public record StateLimits(StoreLimits store, LeaseLimits leases, long freeAnswerBytes, long memoryBytes) {
-    /// A quarter of the heap, because the state exists twice while a snapshot from the leader is installed.
-    private static final long MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 4;
+    private static final long MEMORY_BYTES = HeapPlan.CURRENT.bytes(Budget.STATE);
 
     public static final StateLimits DEFAULTS =
             new StateLimits(StoreLimits.DEFAULTS, LeaseLimits.DEFAULTS, ResponseMemoryBudget.FREE_BYTES);

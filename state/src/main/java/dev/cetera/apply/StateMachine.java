@@ -28,6 +28,8 @@ import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.entry.Operations;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.lease.GrantResult;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.lease.Lessor;
@@ -68,8 +70,6 @@ public final class StateMachine {
     ///
     /// @param unfinished a compaction that was accepted but had not finished when the member stopped, or null
     public record Opened(StateMachine machine, @Nullable Compaction unfinished) {}
-
-    private static final double RESPONSE_HEAP_SHARE = 0.375;
 
     /// The range end of a single-key range.
     private static final byte[] NO_END = {};
@@ -202,7 +202,7 @@ public final class StateMachine {
                 members,
                 new Quota(quotaBytes, backend::size),
                 limits.memoryBytes(),
-                ResponseMemoryBudget.ofHeap(RESPONSE_HEAP_SHARE, limits.freeAnswerBytes()),
+                new ResponseMemoryBudget(HeapPlan.CURRENT.newShare(Budget.RESPONSES), limits.freeAnswerBytes()),
                 release,
                 watchers);
         return new Opened(machine, restored.unfinished());

@@ -1,4 +1,4 @@
-/// Estimates of heap usage, shared by everything that accounts for memory. Start at [HeapSize].
+/// The division of the heap into budgets, and estimates of heap usage. Start at [HeapPlan].
 @NullMarked
 package dev.cetera.heap;
 

@@ -1,5 +1,7 @@
 package dev.cetera.v2;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,7 +17,7 @@ final class V2History {
 
     /// The maximum total size of the keys and values in all events. It only limits how far back a watch can start,
     /// so it may differ between members.
-    static final long MAX_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 64);
+    static final long MAX_BYTES = HeapPlan.CURRENT.bytes(Budget.V2_HISTORY);
 
     private final @Nullable V2Event[] slots = new V2Event[CAPACITY];
     private int front;

@@ -1,5 +1,7 @@
 package dev.cetera.watch;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.mvcc.Changes;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +15,7 @@ public final class EventRing {
     /// Holds a few seconds of a busy member's changes. The byte limit below bounds the heap if they are large.
     private static final int DEFAULT_REVISIONS = 8192;
 
-    private static final long DEFAULT_BYTES = bytesFor(Runtime.getRuntime().maxMemory());
+    private static final long DEFAULT_BYTES = HeapPlan.CURRENT.bytes(Budget.EVENT_RING);
 
     private final AtomicReferenceArray<@Nullable Batch> slots;
     private final int mask;
@@ -27,11 +29,6 @@ public final class EventRing {
     /// The highest revision appended. Written after its slot, so a reader that sees it finds that batch or a later
     /// one in the slot.
     private volatile long newest;
-
-    /// Returns the ring's byte limit for a given heap size. Watchers that need older changes read them from the store.
-    public static long bytesFor(long heapBytes) {
-        return Math.min(64L << 20, heapBytes / 16);
-    }
 
     /// Creates a ring with the default limits.
     ///

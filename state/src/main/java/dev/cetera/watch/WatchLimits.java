@@ -1,5 +1,8 @@
 package dev.cetera.watch;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+
 /// The limits of the watch hub. Immutable.
 ///
 /// @param pageRevisions the maximum revisions per catch-up page or dispatch round; 1000 in etcd
@@ -23,9 +26,6 @@ public record WatchLimits(
     /// The maximum size of a header of four ten-byte varints, the watch ID and the flags, including their tags.
     private static final int HEADER_BYTES = 64;
 
-    /// One response may use the maximum heap divided by this.
-    private static final int HEAP_DIVISOR = 8;
-
     /// A protobuf message is limited to 2 GiB, and needs headroom because it is sent together with others.
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - (64 << 20);
 
@@ -36,7 +36,7 @@ public record WatchLimits(
             4096,
             64,
             1_572_864 + (512 << 10),
-            Math.min(MAX_MESSAGE_BYTES, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR),
+            Math.min(MAX_MESSAGE_BYTES, HeapPlan.CURRENT.bytes(Budget.REVISION_EVENTS)),
             600_000_000_000L);
 
     WatchLimits withPageBytes(long bytes) {

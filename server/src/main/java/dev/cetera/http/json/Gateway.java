@@ -1,6 +1,9 @@
 package dev.cetera.http.json;
 
 import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.version.Releases;
@@ -16,9 +19,6 @@ public final class Gateway {
     private static final int TEXT_PER_BYTE = 2;
 
     private static final int TEXT_OVERHEAD_BYTES = 64 << 10;
-
-    /// The share of the heap for responses that are buffered in full: those of transactions, deletes and streams.
-    private static final double HEAP_SHARE = 0.125;
 
     private final CallContext callContext;
     private final Supplier<Version> release;
@@ -46,7 +46,7 @@ public final class Gateway {
 
     /// Creates a gateway that shares its request and stream budgets with gRPC.
     public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ClientMemory memory) {
-        this(calls, maxMessageBytes, patienceMillis, memory, ResponseMemoryBudget.ofHeap(HEAP_SHARE));
+        this(calls, maxMessageBytes, patienceMillis, memory, responseBudget());
     }
 
     /// Creates a gateway with the given response budget.
@@ -71,6 +71,16 @@ public final class Gateway {
     private Gateway(CallContext callContext, Supplier<Version> release) {
         this.callContext = callContext;
         this.release = release;
+    }
+
+    private static ResponseMemoryBudget responseBudget() {
+        var share = HeapPlan.CURRENT.newShare(Budget.GATEWAY_RESPONSES);
+        return new ResponseMemoryBudget(share, ResponseMemoryBudget.FREE_BYTES);
+    }
+
+    /// Makes the budget for buffered responses borrow from a pool.
+    public void join(HeapPool pool) {
+        callContext.answers().join(pool);
     }
 
     /// Returns a copy of this gateway that parses requests and formats errors like the presented release instead of

@@ -8,6 +8,10 @@ import dev.cetera.config.FeatureGate;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFullException;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
@@ -74,13 +78,11 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: proposals, reads and messages may come from any thread; each loop runs on one.
 public final class Engine implements RaftReceiver {
     /// The limit on a leader's uncommitted entries. Bounds the memory of a partitioned leader until it steps down.
-    private static final long MAX_UNCOMMITTED_BYTES =
-            Math.min(512L << 20, Runtime.getRuntime().maxMemory() / 4);
+    private static final long MAX_UNCOMMITTED_BYTES = HeapPlan.CURRENT.bytes(Budget.UNCOMMITTED_ENTRIES);
 
     /// The size of committed but unapplied entries above which appends from the leader are dropped. The leader
-    /// keeps committing while this member installs a snapshot of several gigabytes. The limit is generous, because
-    /// a member that falls too far behind needs another snapshot.
-    private static final long MAX_UNAPPLIED_BYTES = Runtime.getRuntime().maxMemory() / 4;
+    /// keeps committing while this member installs a snapshot of several gigabytes.
+    private static final long MAX_UNAPPLIED_BYTES = HeapPlan.CURRENT.bytes(Budget.UNAPPLIED_ENTRIES);
 
     /// The maximum gap between the commit index and the applied index before requests are rejected. Like etcd's
     /// 5,000, it corresponds to about a third of a second of applying, so a brief CPU shortage rejects nothing.
@@ -107,7 +109,7 @@ public final class Engine implements RaftReceiver {
     private final PasswordHasher passwordHasher;
     private final Wal wal;
     private final RequestIdGenerator ids;
-    private final long maxPendingBytes;
+    private final HeapShare backendShare;
 
     private final InboundMessageFilter inboundFilter;
     private final LinearizableReads reads;
@@ -180,7 +182,9 @@ public final class Engine implements RaftReceiver {
         this.ids = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
         this.loops = new Loops(this::fail);
         var members = machine.members();
-        this.maxPendingBytes = environment.logLimits().pendingBytes();
+        long maxPendingBytes = environment.logLimits().pendingBytes();
+        this.backendShare = new HeapShare(
+                Math.min(maxPendingBytes, HeapPlan.CURRENT.guaranteedBytes(Budget.BACKEND_CHANGES)), maxPendingBytes);
         this.inboundFilter = new InboundMessageFilter(
                 memberId,
                 members::now,
@@ -486,7 +490,13 @@ public final class Engine implements RaftReceiver {
 
     /// Returns whether too many changes await a backend commit. Commits continue regardless, so the backlog drains.
     private boolean backendIsBehind() {
-        return machine.backend().pendingBytes() > maxPendingBytes;
+        return !backendShare.allows(machine.backend().pendingBytes());
+    }
+
+    /// Makes the budgets for backend changes and buffered responses borrow from a pool.
+    public void join(HeapPool pool) {
+        pool.add(backendShare, machine.backend()::pendingBytes);
+        machine.room().join(pool);
     }
 
     public NoLeaderNotifier leaderLoss() {
@@ -504,13 +514,13 @@ public final class Engine implements RaftReceiver {
     /// Returns the counts of in-flight work. They are not read atomically, so they may be inconsistent on a busy
     /// member.
     public InFlightCounts outstanding() {
-        var requests = proposer.requests();
+        var requests = proposer.requests(); // its bytes include those of v2 requests
         var changes = proposer.changes();
         var backend = machine.backend();
         return new InFlightCounts(
                 proposalsWaiting(),
                 changes.size(),
-                requests.bytes() + proposer.v2Requests().bytes() + changes.bytes(),
+                requests.bytes() + changes.bytes(),
                 reads.waiting(),
                 inboundFilter.messages(),
                 inboundFilter.messageBytes(),

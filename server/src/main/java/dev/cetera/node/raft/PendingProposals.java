@@ -1,6 +1,8 @@
 package dev.cetera.node.raft;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.node.Callback;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -24,8 +26,7 @@ public final class PendingProposals<T> {
 
     /// The maximum total size of waiting proposals, which matters when there is no leader. A single proposal of any
     /// size is admitted when no other is waiting.
-    static final long MAX_WAITING_BYTES =
-            Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 4);
+    static final long MAX_WAITING_BYTES = HeapPlan.CURRENT.bytes(Budget.PENDING_PROPOSALS);
 
     /// A waiting client, with its start time and deadline.
     ///
@@ -40,8 +41,17 @@ public final class PendingProposals<T> {
     /// The held waiters, in insertion order so that they fail in that order.
     private final Set<Waiter<T>> held = Collections.synchronizedSet(new LinkedHashSet<>());
     private final AtomicInteger count = new AtomicInteger();
-    private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong bytes;
     private volatile boolean closed;
+
+    public PendingProposals() {
+        this.bytes = new AtomicLong();
+    }
+
+    /// Creates a tracker that shares the byte count, and therefore the byte limit, of `other`.
+    PendingProposals(PendingProposals<?> other) {
+        this.bytes = other.bytes;
+    }
 
     /// Registers a waiter. Returns null on success, and the reason for the rejection otherwise.
     @Nullable

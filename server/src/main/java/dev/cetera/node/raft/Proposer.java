@@ -42,7 +42,7 @@ public final class Proposer {
     private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
     private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
-    private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>();
+    private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>(requests);
     private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
 
     /// Creates a proposer.

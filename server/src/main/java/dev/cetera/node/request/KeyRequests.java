@@ -16,6 +16,8 @@ import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.RangeExecutor;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthSnapshot;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeCursor;
@@ -41,9 +43,8 @@ final class KeyRequests {
     /// The approximate heap that a deleted key uses until watchers have its event and the backend has committed it.
     private static final long DELETED_KEY_BYTES = 450;
 
-    /// The maximum number of keys that one request may delete: what fits in a quarter of the heap. The rest is left
-    /// for everything else, including the next delete.
-    private static final long MAX_DELETED_KEYS = Runtime.getRuntime().maxMemory() / 4 / DELETED_KEY_BYTES;
+    /// The maximum number of keys that one request may delete.
+    private static final long MAX_DELETED_KEYS = HeapPlan.CURRENT.bytes(Budget.DELETED_KEYS) / DELETED_KEY_BYTES;
 
     /// A delete smaller than this fraction of the limit does not count toward the total of concurrent deletes.
     private static final long SMALL_DELETE_DIVISOR = 4096;

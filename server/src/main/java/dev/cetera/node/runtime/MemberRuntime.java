@@ -6,6 +6,7 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Setting;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoDuration;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.CoalescingTicker;
 import dev.cetera.loop.Loop;
@@ -178,6 +179,11 @@ public final class MemberRuntime implements AutoCloseable {
 
     public StateMemory stateMemory() {
         return engine.machine().memory();
+    }
+
+    /// See [Engine#join].
+    public void join(HeapPool pool) {
+        engine.join(pool);
     }
 
     /// Returns the number of proposals that were refused to keep [#stateMemory] within its limit.

@@ -1,5 +1,8 @@
 package dev.cetera.node.spi;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+
 /// Limits on the memory that the raft log and its pending writes use, and on the size of append messages. Immutable.
 ///
 /// @param catchUpEntries the maximum number of entries kept after a snapshot for slightly lagging members
@@ -20,22 +23,15 @@ public record LogLimits(
         long appendBytes,
         long unwrittenBytes,
         long pendingBytes) {
-    /// The limits for this JVM's maximum heap.
-    public static final LogLimits DEFAULTS = forHeap(Runtime.getRuntime().maxMemory());
-
-    /// Returns etcd's entry count and message size, with each byte limit capped at a share of the heap. A
-    /// container's heap may be only about 100 MiB; the retained log and the event ring must leave more than half of
-    /// it free.
-    static LogLimits forHeap(long heapBytes) {
-        return new LogLimits(
-                5_000,
-                Math.min(32L << 20, heapBytes / 16),
-                Math.min(64L << 20, heapBytes / 16),
-                Math.min(256L << 20, heapBytes / 4),
-                1 << 20,
-                Math.min(64L << 20, heapBytes / 8),
-                Math.min(512L << 20, heapBytes / 8));
-    }
+    /// etcd's entry count and message size, with the byte limits of the [HeapPlan].
+    public static final LogLimits DEFAULTS = new LogLimits(
+            5_000,
+            HeapPlan.CURRENT.bytes(Budget.CATCH_UP_LOG),
+            HeapPlan.CURRENT.bytes(Budget.RECENT_LOG),
+            HeapPlan.CURRENT.bytes(Budget.RETAINED_LOG),
+            1 << 20,
+            HeapPlan.CURRENT.bytes(Budget.UNWRITTEN_ENTRIES),
+            HeapPlan.CURRENT.bytes(Budget.BACKEND_CHANGES));
 
     public LogLimits withCatchUpEntries(long entries) {
         return new LogLimits(

@@ -1,5 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.time.Duration;
@@ -41,7 +43,7 @@ public record PeerOptions(
                 TimeUnit.MILLISECONDS.toNanos(100),
                 TimeUnit.SECONDS.toNanos(4),
                 64 << 20,
-                Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
+                HeapPlan.CURRENT.bytes(Budget.OUTBOUND_MESSAGES),
                 () -> Releases.DEFAULT);
     }
 

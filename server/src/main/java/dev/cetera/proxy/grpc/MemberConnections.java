@@ -15,6 +15,8 @@ import dev.cetera.client.transport.TransportConfig;
 import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.golang.GoJson;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
 import dev.cetera.proxy.grpc.call.Upstream;
@@ -82,7 +84,7 @@ final class MemberConnections implements AutoCloseable {
                         ? TransportConfig.Probing.ALL
                         : TransportConfig.Probing.WITH_OPEN_CALLS,
                 maxSendBytes,
-                (int) Math.min(maxReceiveBytes, Runtime.getRuntime().maxMemory() / 8),
+                (int) Math.min(maxReceiveBytes, HeapPlan.CURRENT.bytes(Budget.PROXY_RESPONSE)),
                 callbacks,
                 Map::of,
                 (_, _, _, _, _) -> {}));

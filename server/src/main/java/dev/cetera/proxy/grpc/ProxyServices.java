@@ -13,6 +13,8 @@ import dev.cetera.api.etcdserverpb.RangeStreamResponse;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.v3electionpb.ElectionGrpc;
 import dev.cetera.api.v3lockpb.LockGrpc;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.metrics.GrpcProxyMetrics;
 import dev.cetera.proxy.grpc.call.Encoded;
 import dev.cetera.proxy.grpc.call.Namespace;
@@ -69,15 +71,12 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             AuthGrpc.getRoleGrantPermissionMethod(),
             AuthGrpc.getRoleRevokePermissionMethod());
 
-    private static final long MAX_CACHE_BYTES = 64 << 20;
-
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final Upstream upstream;
     private final GrpcProxyMetrics metrics;
     private final int maxRequestBytes;
     private final boolean logged;
-    private final RangeCache cache =
-            new RangeCache(Math.min(MAX_CACHE_BYTES, Runtime.getRuntime().maxMemory() / 16), System::nanoTime);
+    private final RangeCache cache = new RangeCache(HeapPlan.CURRENT.bytes(Budget.PROXY_CACHE), System::nanoTime);
     private final WatchCoalescer watches;
 
     /// Separate from `relays`, so that a snapshot transfer cannot delay a lease renewal.

@@ -1,6 +1,8 @@
 package dev.cetera.rpc.watch;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.watch.CatchUp;
@@ -49,12 +51,9 @@ public final class WatchDispatcher {
     static final int MAX_CONCURRENT_PAGES = 2;
 
     /// The unsent bytes of all clients above which history is read in small pages.
-    private static final long SMALL_PAGE_THRESHOLD_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long SMALL_PAGE_THRESHOLD_BYTES = HeapPlan.CURRENT.bytes(Budget.UNREAD_EVENTS) / 2;
 
     private static final long SMALL_PAGE_BYTES = 64 << 10;
-
-    /// The unsent bytes of all clients above which revisions with many previous values are held back.
-    private static final long MAX_IN_FLIGHT_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     /// The minimum budget for previous values, which is enough for almost all revisions.
     private static final long MIN_PREV_KV_BUDGET_BYTES = 4 << 20;
@@ -125,7 +124,7 @@ public final class WatchDispatcher {
         this.time = environment.time();
         this.historyReaders = environment.past();
         this.wake = environment.wake();
-        this.memory = new WatchMemory(Runtime.getRuntime().maxMemory(), counters, time);
+        this.memory = new WatchMemory(HeapPlan.CURRENT, counters, time);
         this.hub = new WatchHub(ring, store, limits, counters);
         this.headers = new WatchHeaders(member);
         this.nextTickNanos = time.nanos();
@@ -299,7 +298,7 @@ public final class WatchDispatcher {
 
     /// Returns the byte budget for previous values in the next responses.
     private long prevKvBudget() {
-        return Math.max(MIN_PREV_KV_BUDGET_BYTES, MAX_IN_FLIGHT_BYTES - inFlightBytes.get());
+        return Math.max(MIN_PREV_KV_BUDGET_BYTES, memory.eventCapacityBytes() - inFlightBytes.get());
     }
 
     private @Nullable CatchUp nextPage() {

@@ -1,5 +1,9 @@
 package dev.cetera.rpc.watch;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.heap.HeapSize;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
@@ -12,7 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Bounds the memory of all watchers, and of the events that gRPC clients have not read yet. Thread-safe.
 public final class WatchMemory {
-    private final long watcherLimitBytes;
+    private final HeapShare watcherShare;
+    private final HeapShare eventShare;
     private final long eventLimitBytes;
     private final WatchCounters counters;
     private final RefusalLog watcherRefusals;
@@ -23,18 +28,26 @@ public final class WatchMemory {
     /// counts once.
     private final ConcurrentHashMap<Object, Integer> references = new ConcurrentHashMap<>();
 
-    WatchMemory(long heapBytes, WatchCounters counters, TimeSource time) {
-        this.watcherLimitBytes = heapBytes / 16;
-        this.eventLimitBytes = heapBytes / 8;
+    WatchMemory(HeapPlan plan, WatchCounters counters, TimeSource time) {
+        this.watcherShare = plan.newShare(Budget.WATCHERS);
+        this.eventShare = plan.newShare(Budget.EVENTS);
+        this.eventLimitBytes = plan.bytes(Budget.UNREAD_EVENTS);
         this.counters = counters;
         this.watcherRefusals = new RefusalLog("watchers", "create fewer", time::nanos);
         this.eventRefusals = new RefusalLog("unread watch events", "find the clients that do not read", time::nanos);
+    }
+
+    /// Makes both budgets borrow from a pool.
+    public void join(HeapPool pool) {
+        pool.add(watcherShare, counters::watcherBytes);
+        pool.add(eventShare, eventBytes::get);
     }
 
     /// Returns whether another watcher fits. One stream may use half of the limit.
     boolean admits(WatchStream stream, WatchSpec spec) {
         long used = counters.watcherBytes();
         long bytes = spec.heapBytes();
+        long watcherLimitBytes = watcherShare.limitBytes();
         if (used + bytes <= watcherLimitBytes && stream.watcherBytes() + bytes <= watcherLimitBytes / 2) {
             return true;
         }
@@ -63,16 +76,22 @@ public final class WatchMemory {
     /// Returns whether unread events exceed their budget, so that no stream may be sent more. Watchers then fall
     /// behind and catch up later.
     boolean isFull() {
-        return eventBytes.get() > eventLimitBytes;
+        long used = eventBytes.get();
+        return used > eventLimitBytes || !eventShare.allows(used);
+    }
+
+    /// Returns the current limit on unread events together with those that are being prepared.
+    long eventCapacityBytes() {
+        return eventShare.limitBytes();
     }
 
     /// Records that a stream was reset to free its unread events.
     void evicted() {
-        eventRefusals.refused(eventBytes.get(), eventLimitBytes);
+        eventRefusals.refused(eventBytes.get(), Math.min(eventLimitBytes, eventShare.limitBytes()));
     }
 
     public long watcherLimitBytes() {
-        return watcherLimitBytes;
+        return watcherShare.maxBytes();
     }
 
     public long watcherRefusals() {

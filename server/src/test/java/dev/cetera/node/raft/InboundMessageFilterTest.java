@@ -79,7 +79,7 @@ class InboundMessageFilterTest {
 
     @Test
     void largeProposalsDoNotKeepHeartbeatsOut() {
-        var large = proposal((4 << 20) - 64);
+        var large = proposal((int) (NodeLimits.MAX_INBOUND_BYTES / 16) - 64);
         for (int i = 0; i < 16; i++) {
             assertThat(inboundFilter.admit(large)).isTrue();
         }

@@ -1,5 +1,8 @@
 package dev.cetera.proxy.grpc.watch;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+
 /// The memory bounds of watch coalescing. Immutable.
 ///
 /// @param watchBufferBytes the size of the events that one upstream watch buffers for slow watchers, excluding its
@@ -7,8 +10,8 @@ package dev.cetera.proxy.grpc.watch;
 /// @param budgetBytes the limit that applies separately to all buffered events, all unsent responses, and all watchers
 /// @param fragmentBytes the size above which a response is split for a watcher that accepts fragments
 public record WatchLimits(long watchBufferBytes, long budgetBytes, int fragmentBytes) {
-    /// Returns limits in which each budget is an eighth of the heap.
+    /// Returns the limits of the [HeapPlan].
     public static WatchLimits ofHeap(int fragmentBytes) {
-        return new WatchLimits(16 << 20, Runtime.getRuntime().maxMemory() / 8, fragmentBytes);
+        return new WatchLimits(16 << 20, HeapPlan.CURRENT.bytes(Budget.PROXY_WATCH), fragmentBytes);
     }
 }

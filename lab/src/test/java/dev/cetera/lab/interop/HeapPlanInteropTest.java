@@ -1,0 +1,382 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.testkit.Evidence;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Fills the budgets of a member with the smallest planned heap, and keeps each full while it fills the next.
+///
+/// It fills the state, watchers, streams, buffered responses, chunks, events, requests and connections, and with them
+/// the pool. Its writes also cycle the event ring and the recent log. It does not fill the budgets that need a second
+/// member or a stalled disk, nor those for the peer port, gateway responses, deletes, tokens and the v2 history.
+@Tag("interop")
+class HeapPlanInteropTest {
+    private static final long MIB = 1 << 20;
+    private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
+    private static final int LARGE_KEYS = 60;
+    private static final int TXN_OPS = 1000;
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    /// The connections that hold the member's memory.
+    private final List<AutoCloseable> load = new ArrayList<>();
+
+    /// The errors and cancel reasons that the load has received.
+    private final Set<String> errors = ConcurrentHashMap.newKeySet();
+
+    /// Keeps its connection, because the member accepts no new one at the end.
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private Cluster cluster;
+    private Member member;
+    private int keys;
+
+    @BeforeEach
+    void start() throws IOException {
+        cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--max-txn-ops", "" + TXN_OPS))
+                .start(List.of(Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))));
+        member = cluster.member(0);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        endLoad();
+        http.shutdownNow();
+    }
+
+    @Test
+    void aMemberSurvivesWithItsBudgetsFullAtOnce() throws Exception {
+        putLarge(0);
+        // The rest of the state budget is left for the revisions of the large values.
+        while (scrape().used("state") < 63 * MIB) {
+            for (int i = 0; i < 5; i++) {
+                assertThat(putShortKeys().getCode()).isEqualTo(Status.Code.OK);
+            }
+        }
+        var unread = connect();
+        for (int i = 0; i < LARGE_KEYS; i++) {
+            watch(unread, 1, List.of(largeKey(i)));
+        }
+        fillWatchers();
+        fillStreams();
+        fillResponses();
+        fillChunks();
+        for (int i = 0; i < LARGE_KEYS; i++) {
+            putLarge(i);
+        }
+        cluster.eventually(
+                "keys are refused",
+                () -> Refusal.NO_MEMORY.text().equals(putShortKeys().getDescription()));
+        fillRequests();
+        fillConnections();
+
+        cluster.eventually("one scrape shows all budgets full", () -> {
+            var now = scrape();
+            assertThat(now.value("cetera_memory_pool_limit_bytes")).isEqualTo(36 * MIB);
+            return now.value("cetera_memory_pool_used_bytes") > 35 * MIB
+                    && now.used("state") > 63 * MIB
+                    && now.used("watchers") > 15 * MIB
+                    && now.used("streams") > 15 * MIB
+                    && now.used("events") >= 3 * MIB
+                    && now.used("requests") > 4 * MIB
+                    && now.used("chunks") >= MIB
+                    && now.refusals("events") > 0;
+        });
+        var full = scrape();
+        for (var budget : List.of("state", "watchers", "streams", "requests", "chunks")) {
+            assertThat(full.refusals(budget)).as(budget).isPositive();
+        }
+        assertThat(countKeys()).isEqualTo(keys);
+
+        endLoad();
+        cluster.eventually("the pool is returned", () -> scrape().value("cetera_memory_pool_used_bytes") == 0);
+        var kv = evidence.closing(new RawConnection(member)).kv(Cluster.PATIENCE);
+        var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
+                .setKey(shortKey(0))
+                .setRangeEnd(shortKey(50_000))
+                .build());
+        var _ = kv.compact(CompactionRequest.newBuilder()
+                .setRevision(deleted.getHeader().getRevision())
+                .build());
+        cluster.eventually("keys are accepted again", () -> putShortKeys().isOk());
+        assertThat(countKeys()).isEqualTo(keys - 50_000);
+        assertThat(kv.range(largeRange()).getKvs(0).getValue()).isEqualTo(VALUE);
+        assertThat(member.logFrom(0)).doesNotContain("OutOfMemoryError");
+    }
+
+    private void fillWatchers() throws InterruptedException {
+        var channel = connect();
+        var padding = ByteString.copyFrom(new byte[50_000]);
+        for (int stream = 0; stream < 3; stream++) {
+            var watched = new ArrayList<ByteString>();
+            for (int i = 0; i < 120; i++) {
+                watched.add(ByteString.copyFromUtf8(stream + "/" + i).concat(padding));
+            }
+            watch(channel, watched.size(), watched);
+        }
+        assertThat(errors).anyMatch(error -> error.contains("too many watchers"));
+    }
+
+    private void fillStreams() {
+        var metadata = new Metadata();
+        metadata.put(Metadata.Key.of("padding", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(10_000));
+        for (int connection = 0; connection < 3; connection++) {
+            var channel = connect();
+            for (int i = 0; i < 450; i++) {
+                var copy = new Metadata();
+                copy.merge(metadata);
+                var _ = call(channel, LeaseGrpc.getLeaseKeepAliveMethod(), copy, new Semaphore(0));
+            }
+        }
+        cluster.eventually("streams are refused", () -> scrape().refusals("streams") > 0);
+    }
+
+    /// Sends one transaction at a time, so that unread responses cause the refusal, and not concurrent ones.
+    private void fillResponses() throws InterruptedException {
+        var channel = connect();
+        var txn = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(largeRange()))
+                .build();
+        int sent = 0;
+        while (!errors.contains(Refusal.ANSWER_TOO_LARGE.text())) {
+            assertThat(sent++).as("unread responses").isLessThan(16);
+            sendWithoutReading(channel, KVGrpc.getTxnMethod(), txn);
+        }
+        assertThat(sent).isGreaterThan(4);
+    }
+
+    /// Uses a connection for each range, because a connection that is not read holds only one chunk.
+    private void fillChunks() throws Exception {
+        for (int sent = 0; scrape().refusals("chunks") == 0; sent++) {
+            assertThat(sent).as("unread ranges").isLessThan(16);
+            sendWithoutReading(connect(), KVGrpc.getRangeMethod(), largeRange());
+        }
+    }
+
+    private void fillRequests() throws Exception {
+        var incomplete = ("POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 250000\r\n\r\n"
+                        + "{\"value\":\"" + "A".repeat(200_000))
+                .getBytes(StandardCharsets.US_ASCII);
+        long before = scrape().refusals("requests");
+        for (int i = 0; i < 40; i++) {
+            socket().getOutputStream().write(incomplete);
+        }
+        cluster.eventually("requests are refused", () -> scrape().refusals("requests") > before);
+    }
+
+    private void fillConnections() throws IOException {
+        // Without the pool, the member would accept 3,242.
+        for (int i = 0; i < 400; i++) {
+            var _ = socket();
+        }
+        cluster.eventually(
+                "connections are limited",
+                () -> member.logFrom(0).contains("connections are open, which is the maximum"));
+    }
+
+    private static ByteString largeKey(int i) {
+        return ByteString.copyFromUtf8("large/" + i);
+    }
+
+    private static ByteString shortKey(int i) {
+        return ByteString.copyFromUtf8("short/" + (10_000_000 + i));
+    }
+
+    /// A range with an end, which the member streams in chunks.
+    private static RangeRequest largeRange() {
+        return RangeRequest.newBuilder()
+                .setKey(largeKey(0))
+                .setRangeEnd(largeKey(1))
+                .build();
+    }
+
+    private void putLarge(int i) {
+        var put = PutRequest.newBuilder().setKey(largeKey(i)).setValue(VALUE);
+        var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        cluster.eventually("a large value is written", () -> write(txn).isOk());
+    }
+
+    private Status putShortKeys() {
+        var txn = TxnRequest.newBuilder();
+        for (int i = 0; i < TXN_OPS; i++) {
+            txn.addSuccess(
+                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(shortKey(keys + i))));
+        }
+        var status = write(txn);
+        keys += status.isOk() ? TXN_OPS : 0;
+        return status;
+    }
+
+    private Status write(TxnRequest.Builder txn) {
+        try {
+            var _ = cluster.direct(member).kv(Cluster.PATIENCE).txn(txn.build());
+            return Status.OK;
+        } catch (StatusRuntimeException refused) {
+            return refused.getStatus();
+        }
+    }
+
+    private long countKeys() {
+        var count = RangeRequest.newBuilder()
+                .setKey(shortKey(0))
+                .setRangeEnd(shortKey(keys))
+                .setCountOnly(true);
+        return cluster.direct(member).kv(Cluster.PATIENCE).range(count.build()).getCount();
+    }
+
+    /// Opens a connection whose flow-control window is so small that unread responses stay in the member.
+    private ManagedChannel connect() {
+        var endpoint = URI.create(member.endpoint());
+        var channel = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
+                .usePlaintext()
+                .disableRetry()
+                .flowControlWindow(64 << 10)
+                .build();
+        load.add(channel::shutdownNow);
+        return channel;
+    }
+
+    private Socket socket() throws IOException {
+        var endpoint = URI.create(member.endpoint());
+        var socket = new Socket(endpoint.getHost(), endpoint.getPort());
+        load.add(socket);
+        return socket;
+    }
+
+    private void endLoad() throws Exception {
+        for (var connection : load) {
+            connection.close();
+        }
+        load.clear();
+    }
+
+    /// Creates watchers on one stream, and reads no more than `responses` responses.
+    private void watch(ManagedChannel channel, int responses, List<ByteString> watched) throws InterruptedException {
+        var received = new Semaphore(0);
+        var call = call(channel, WatchGrpc.getWatchMethod(), new Metadata(), received);
+        call.request(responses);
+        for (var key : watched) {
+            call.sendMessage(WatchRequest.newBuilder()
+                    .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
+                    .build());
+        }
+        await(received, 1 + responses);
+    }
+
+    private <Q> void sendWithoutReading(ManagedChannel channel, MethodDescriptor<Q, ?> method, Q request)
+            throws InterruptedException {
+        var received = new Semaphore(0);
+        var call = call(channel, method, new Metadata(), received);
+        call.sendMessage(request);
+        call.halfClose();
+        await(received, 1);
+    }
+
+    private static void await(Semaphore received, int count) throws InterruptedException {
+        assertThat(received.tryAcquire(count, Cluster.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
+    }
+
+    /// Starts a call that releases a permit for its headers, for each message and for its end.
+    private <Q, A> ClientCall<Q, A> call(
+            ManagedChannel channel, MethodDescriptor<Q, A> method, Metadata metadata, Semaphore received) {
+        var call = channel.newCall(method, CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata headers) {
+                        received.release();
+                    }
+
+                    @Override
+                    public void onMessage(A message) {
+                        if (message instanceof WatchResponse response) {
+                            errors.add(response.getCancelReason());
+                        }
+                        received.release();
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        errors.add(Objects.toString(status.getDescription(), ""));
+                        received.release();
+                    }
+                },
+                metadata);
+        return call;
+    }
+
+    private Scrape scrape() throws IOException, InterruptedException {
+        var request = HttpRequest.newBuilder(URI.create(member.endpoint() + "/metrics"))
+                .timeout(Cluster.PATIENCE)
+                .build();
+        return new Scrape(
+                http.send(request, HttpResponse.BodyHandlers.ofString()).body());
+    }
+
+    private record Scrape(String text) {
+        long value(String series) {
+            var line = text.lines()
+                    .filter(each -> each.startsWith(series + " "))
+                    .findFirst()
+                    .orElseThrow();
+            return (long) Double.parseDouble(line.substring(series.length()));
+        }
+
+        long used(String budget) {
+            return value("cetera_memory_budget_used_bytes{budget=\"" + budget + "\"}");
+        }
+
+        long refusals(String budget) {
+            return value("cetera_memory_budget_refusals_total{budget=\"" + budget + "\"}");
+        }
+    }
+}

@@ -1,0 +1,164 @@
+package dev.cetera.heap;
+
+/// Divides a heap into the budgets of a member or a proxy. No other code reads the maximum heap.
+///
+/// A fixed budget always has its full size. A pooled budget has a small guaranteed size, and borrows the rest from the
+/// [HeapPool]. One kind of load can therefore use much of the heap, while all kinds together still fit.
+///
+/// From [#MIN_HEAP_BYTES] on, [#memberBytes] and [#proxyBytes] leave an eighth of the heap to the garbage collector
+/// and to what no budget counts. Immutable.
+public record HeapPlan(long heapBytes) {
+    /// The plan for this JVM's maximum heap.
+    public static final HeapPlan CURRENT = new HeapPlan(Runtime.getRuntime().maxMemory());
+
+    /// The smallest heap that holds all budgets at once.
+    public static final long MIN_HEAP_BYTES = 256L << 20;
+
+    /// Sizes are given in 256ths of the heap, which are MiB of the smallest heap.
+    private static final int PARTS = 256;
+
+    private static final int POOL_PARTS = 36;
+    private static final int NO_CAP = Integer.MAX_VALUE;
+
+    /// When a budget is in use. Budgets that are not in use at the same time are planned into the same memory.
+    private enum Use {
+        /// In a member and in a proxy.
+        SERVING,
+        MEMBER,
+        LEADER,
+        FOLLOWER,
+        /// While a member applies entries.
+        APPLYING,
+        /// While a member installs a snapshot. It applies no entries then, and has discarded its raft log.
+        INSTALLING,
+        PROXY,
+        /// A limit on memory that another budget counts.
+        NESTED
+    }
+
+    /// The budgets, which `docs/limits.md` lists.
+    public enum Budget {
+        // Pooled: the guaranteed parts, and the most parts
+        REQUESTS(Use.SERVING, 6, 32),
+        STREAMS(Use.SERVING, 2, 16),
+        CHUNKS(Use.SERVING, 2, 32),
+        CONNECTIONS(Use.SERVING, 2, 2 + POOL_PARTS),
+        PEER_REQUESTS(Use.MEMBER, 1, 32),
+        PEER_STREAMS(Use.MEMBER, 1, 16),
+        PEER_CHUNKS(Use.MEMBER, 1, 32),
+        WATCHERS(Use.MEMBER, 2, 16),
+        EVENTS(Use.MEMBER, 3, 3 + POOL_PARTS),
+        RESPONSES(Use.MEMBER, 2, 2 + POOL_PARTS),
+        GATEWAY_RESPONSES(Use.MEMBER, 2, 32),
+        /// Applied changes that are not yet in the backend file.
+        BACKEND_CHANGES(Use.APPLYING, 8, 32, 0, 512),
+
+        // Fixed: the parts, the floor in MiB, and the cap in MiB
+        /// The key index, leases, users and roles, and the v2 store.
+        STATE(Use.MEMBER, 64),
+        /// The state in a received snapshot, which is loaded before it replaces the member's own.
+        RECEIVED_STATE(Use.INSTALLING, 64),
+        DELETED_KEYS(Use.APPLYING, 32),
+        /// The raft log while it is retained for a member that is receiving a snapshot.
+        RETAINED_LOG(Use.APPLYING, 16, 0, 256),
+        /// The entries since the last snapshot.
+        RECENT_LOG(Use.APPLYING, 8, 4, 64),
+        /// The entries kept behind a snapshot, which are part of [#RETAINED_LOG].
+        CATCH_UP_LOG(Use.NESTED, 16, 0, 32),
+        /// The proposals of local clients. On a leader they are entries of its log.
+        PENDING_PROPOSALS(Use.FOLLOWER, 12, 12, 256),
+        UNCOMMITTED_ENTRIES(Use.LEADER, 20, 16, 512),
+        /// Forwarded proposals that wait for the raft loop.
+        INBOUND_PROPOSALS(Use.LEADER, 8, 8, 64),
+        /// Other peer messages that wait for the raft loop. Only those for a follower carry entries.
+        INBOUND_MESSAGES(Use.FOLLOWER, 4, 4, 64),
+        UNWRITTEN_ENTRIES(Use.FOLLOWER, 4, 4, 64),
+        UNAPPLIED_ENTRIES(Use.FOLLOWER, 8, 8, NO_CAP),
+        /// The queue of one peer stream. Its messages refer to entries of the log and to pending proposals.
+        OUTBOUND_MESSAGES(Use.NESTED, 20, 16, 64),
+        EVENT_RING(Use.MEMBER, 4, 0, 64),
+        /// The unread events at which no more are sent. A round that is in progress may use the rest of [#EVENTS].
+        UNREAD_EVENTS(Use.NESTED, 32),
+        /// The events of one revision in a watch response, which are part of [#EVENTS].
+        REVISION_EVENTS(Use.NESTED, 32),
+        SIMPLE_TOKENS(Use.MEMBER, 2),
+        V2_HISTORY(Use.MEMBER, 2, 0, 64),
+        PROXY_CACHE(Use.PROXY, 16, 0, 64),
+        /// One response from a member.
+        PROXY_RESPONSE(Use.PROXY, 32),
+        /// Applies separately to a proxy's buffered events, unsent watch responses and watchers.
+        PROXY_WATCH(Use.PROXY, 32);
+
+        private final Use use;
+        private final int guaranteedParts;
+        private final int maxParts;
+        private final long floorBytes;
+        private final long capBytes;
+
+        Budget(Use use, int parts) {
+            this(use, parts, parts);
+        }
+
+        Budget(Use use, int guaranteedParts, int maxParts) {
+            this(use, guaranteedParts, maxParts, 0, NO_CAP);
+        }
+
+        Budget(Use use, int parts, int floorMib, int capMib) {
+            this(use, parts, parts, floorMib, capMib);
+        }
+
+        Budget(Use use, int guaranteedParts, int maxParts, int floorMib, int capMib) {
+            this.use = use;
+            this.guaranteedParts = guaranteedParts;
+            this.maxParts = maxParts;
+            this.floorBytes = (long) floorMib << 20;
+            this.capBytes = (long) capMib << 20;
+        }
+    }
+
+    /// Returns the size of a fixed budget, or the most that a pooled one may use.
+    public long bytes(Budget budget) {
+        return Math.clamp(parts(budget.maxParts), budget.floorBytes, budget.capBytes);
+    }
+
+    /// Returns the size that a budget has regardless of the others.
+    public long guaranteedBytes(Budget budget) {
+        return Math.clamp(parts(budget.guaranteedParts), budget.floorBytes, budget.capBytes);
+    }
+
+    /// Returns a new share for a pooled budget.
+    public HeapShare newShare(Budget budget) {
+        return new HeapShare(guaranteedBytes(budget), bytes(budget));
+    }
+
+    /// Returns a new pool, for one member or proxy.
+    public HeapPool newPool() {
+        return new HeapPool(parts(POOL_PARTS));
+    }
+
+    /// Returns the most that the budgets of a member hold at once.
+    long memberBytes() {
+        return parts(POOL_PARTS)
+                + sum(Use.SERVING)
+                + sum(Use.MEMBER)
+                + Math.max(sum(Use.LEADER), sum(Use.FOLLOWER))
+                + Math.max(sum(Use.APPLYING), sum(Use.INSTALLING));
+    }
+
+    /// Returns the most that the budgets of a proxy hold at once. [Budget#PROXY_WATCH] counts three times.
+    long proxyBytes() {
+        return parts(POOL_PARTS) + sum(Use.SERVING) + sum(Use.PROXY) + 2 * bytes(Budget.PROXY_WATCH);
+    }
+
+    private long sum(Use use) {
+        long sum = 0;
+        for (var budget : Budget.values()) {
+            sum += budget.use == use ? guaranteedBytes(budget) : 0;
+        }
+        return sum;
+    }
+
+    private long parts(int count) {
+        return heapBytes / PARTS * count;
+    }
+}

@@ -1,0 +1,77 @@
+package dev.cetera.heap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.heap.HeapPlan.Budget;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class HeapPlanTest {
+    private static final long MIB = 1 << 20;
+
+    @Test
+    void allBudgetsFitIntoSevenEighthsOfTheHeap() {
+        for (long heap = HeapPlan.MIN_HEAP_BYTES; heap < 1L << 40; heap += heap / 100) {
+            var plan = new HeapPlan(heap);
+            assertThat(plan.memberBytes()).as("member with %d bytes", heap).isLessThanOrEqualTo(heap - heap / 8);
+            assertThat(plan.proxyBytes()).as("proxy with %d bytes", heap).isLessThanOrEqualTo(heap - heap / 8);
+        }
+    }
+
+    @Test
+    void theyDoNotFitBelowTheSmallestHeap() {
+        long heap = HeapPlan.MIN_HEAP_BYTES - MIB;
+        assertThat(new HeapPlan(heap).memberBytes()).isGreaterThan(heap - heap / 8);
+    }
+
+    @Test
+    void everyBudgetCanReachItsMaximumAlone() {
+        for (long heap : new long[] {64 * MIB, 256 * MIB, 2048 * MIB, 65_536 * MIB}) {
+            var plan = new HeapPlan(heap);
+            for (var budget : Budget.values()) {
+                var share = plan.newShare(budget);
+                plan.newPool().add(share, () -> 0);
+                assertThat(share.limitBytes()).as("%s", budget).isPositive().isEqualTo(plan.bytes(budget));
+            }
+        }
+    }
+
+    @Test
+    void nestedLimitsFitIntoTheBudgetsThatCountThem() {
+        for (long heap = 32 * MIB; heap < 1L << 40; heap *= 2) {
+            var plan = new HeapPlan(heap);
+            assertThat(plan.bytes(Budget.CATCH_UP_LOG)).isLessThanOrEqualTo(plan.bytes(Budget.RETAINED_LOG));
+            assertThat(plan.bytes(Budget.UNREAD_EVENTS)).isLessThanOrEqualTo(plan.bytes(Budget.EVENTS));
+            assertThat(plan.bytes(Budget.REVISION_EVENTS)).isLessThanOrEqualTo(plan.bytes(Budget.EVENTS));
+            assertThat(plan.bytes(Budget.PENDING_PROPOSALS))
+                    .isLessThanOrEqualTo(plan.bytes(Budget.UNCOMMITTED_ENTRIES));
+        }
+    }
+
+    /// A smaller one would refuse writes to data that an earlier release accepted.
+    @Test
+    void theStateHasAQuarterOfTheHeap() {
+        assertThat(new HeapPlan(2048 * MIB).bytes(Budget.STATE)).isEqualTo(512 * MIB);
+    }
+
+    @Test
+    void aShareHasItsGuaranteeAndWhatOthersLeaveOfThePool() {
+        var pool = new HeapPool(100);
+        var first = new HeapShare(10, 110);
+        var second = new HeapShare(20, 80);
+        var firstUsed = new AtomicLong(10);
+        pool.add(first, firstUsed::get);
+        pool.add(second, () -> 0);
+        assertThat(second.limitBytes()).isEqualTo(80);
+        assertThat(pool.usedBytes()).isZero();
+
+        firstUsed.set(80);
+        assertThat(first.limitBytes()).isEqualTo(110);
+        assertThat(second.allows(50)).isTrue();
+        assertThat(second.allows(51)).isFalse();
+        assertThat(pool.usedBytes()).isEqualTo(70);
+
+        firstUsed.set(1_000);
+        assertThat(second.limitBytes()).isEqualTo(20);
+    }
+}
