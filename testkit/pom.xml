@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-testkit</artifactId>
   <name>Cetera testkit</name>
-  <description>Test utilities shared by all modules: random seeds, waiting, failure artifacts and API listings.</description>
+  <description>Test utilities shared by all modules: random seeds, waiting, failure artifacts, leak detection and API listings.</description>
   <properties>
     <!-- Not published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -33,6 +33,22 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
       <scope>provided</scope>
+    </dependency>
+    <!-- For NettyLeakExtension, which checks the copies of Netty that a module has. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

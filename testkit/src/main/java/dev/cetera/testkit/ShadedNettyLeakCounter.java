@@ -1,0 +1,45 @@
+package dev.cetera.testkit;
+
+import io.grpc.netty.shaded.io.netty.util.LeakPresenceDetector;
+import io.grpc.netty.shaded.io.netty.util.LeakPresenceDetector.ResourceScope;
+import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
+import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetectorFactory;
+
+/// The [LeakCounter] for the client's Netty, which gRPC shades.
+final class ShadedNettyLeakCounter extends ResourceLeakDetectorFactory implements LeakCounter {
+    private static final String NAME = "shaded Netty";
+
+    private volatile ResourceScope scope = new ResourceScope(NAME);
+
+    /// Must be called before Netty allocates its first buffer.
+    static LeakCounter install() {
+        var counter = new ShadedNettyLeakCounter();
+        setResourceLeakDetectorFactory(counter);
+        return counter;
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // the factory's only abstract method
+    public <T> ResourceLeakDetector<T> newResourceLeakDetector(Class<T> type, int samplingInterval, long maxActive) {
+        return new LeakPresenceDetector<T>(type) {
+            @Override
+            protected ResourceScope currentScope() {
+                return scope;
+            }
+        };
+    }
+
+    @Override
+    public boolean hasUnreleased() {
+        return scope.hasOpenResources();
+    }
+
+    @Override
+    public void checkAndReset() {
+        try {
+            LeakPresenceDetector.check();
+        } finally {
+            scope = new ResourceScope(NAME);
+        }
+    }
+}
