@@ -64,6 +64,11 @@ public enum Feature {
 
     /// A downgrade can be enabled. At 3.5, etcd members cannot restart while one is enabled.
     DOWNGRADE(since("3.6.0")),
+    /// The operations of a transaction are validated in order. Earlier releases validate all puts before any range.
+    /// This decides only which error a rejected transaction reports.
+    TXN_VALIDATED_IN_ORDER(since("3.6.0")),
+    /// The lease of a put in a transaction is validated before its key, as for a single put.
+    TXN_PUT_LEASE_FIRST(since("3.7.0")),
 
     // By the release that applies an entry
 

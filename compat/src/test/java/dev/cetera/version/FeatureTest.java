@@ -48,6 +48,8 @@ class FeatureTest {
             Map.entry(Feature.CONFIGURABLE_LEARNER_LIMIT, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.READS_V3_MEMBERSHIP_ENTRIES, "-3.4.45 +3.5.0 +3.7.0"),
             Map.entry(Feature.READS_V2_ENTRIES, "+3.2.0 +3.6.14 -3.7.0"),
+            Map.entry(Feature.TXN_VALIDATED_IN_ORDER, "-3.5.0 +3.6.0 +3.7.0"),
+            Map.entry(Feature.TXN_PUT_LEASE_FIRST, "-3.6.0 +3.7.0"),
             Map.entry(Feature.STORAGE_STATUS, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.STABLE_PERMISSION_ORDER, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.USER_OPTIONS, "-3.3.0 +3.4.0 +3.7.1"),

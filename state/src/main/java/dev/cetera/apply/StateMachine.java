@@ -50,6 +50,7 @@ import dev.cetera.schema.Replacement;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Reader;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -130,7 +131,7 @@ public final class StateMachine {
         this.quota = quota;
         this.memory = new StateMemory(memoryBytes, store, lessor, authStore, v2Store);
         this.budget = budget;
-        this.txnApplier = new TxnApplier(lessor, budget);
+        this.txnApplier = new TxnApplier(lessor, budget, feature -> feature.in(clusterVersion()));
         this.release = release;
         this.watchers = watchers;
         this.initialConsistentIndex = backend.consistentIndex();
@@ -272,27 +273,32 @@ public final class StateMachine {
         return store.read(view -> txnApplier.read(view, request));
     }
 
-    /// Serves HashKV as etcd of the cluster version does.
+    /// Serves HashKV as etcd of the given version does.
     ///
     /// @param revision 0 or less for the current revision
-    public Outcome<KvHash> hashKv(long revision) throws IOException {
-        var ofCompaction = store.compactionHashes().at(revision);
+    public Outcome<KvHash> hashKv(long revision, Version version) throws IOException {
+        var ofCompaction =
+                Feature.COMPACTION_HASHES.in(version) ? store.compactionHashes().at(revision) : null;
         return ofCompaction != null
                 ? new Outcome.Done<>(ofCompaction)
-                : store.hashKv(
-                        revision,
-                        Feature.HASH_AT_COMPACTED_REVISION.in(members.now().version()));
+                : store.hashKv(revision, Feature.HASH_AT_COMPACTED_REVISION.in(version));
     }
 
     /// Returns the error that the ranges of a write transaction would cause if it were applied now. Returns null if
-    /// it would succeed or fail for another reason.
+    /// it would succeed or fail for another reason. An alarm takes precedence over that error, as at apply time.
     public @Nullable Refusal refusesRanges(TxnRequest request) throws IOException {
         while (true) {
             var view = store.view();
             var refusal = txnApplier.refusesRanges(view, request);
-            if (!view.isOvertaken()) {
-                return refusal;
+            if (view.isOvertaken()) {
+                continue;
             }
+            if (refusal == null) {
+                return null;
+            }
+            var entry = InternalRaftRequest.newBuilder().setTxn(request).build();
+            var alarm = checkAlarms(entry, ApplyRules.of(Releases.applying(clusterVersion())));
+            return alarm != null ? alarm : refusal;
         }
     }
 
@@ -464,7 +470,7 @@ public final class StateMachine {
             // Checkpoints are exempt from alarms and permission checks.
             return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
         }
-        var refusal = checkAlarms(request);
+        var refusal = checkAlarms(request, rules);
         if (refusal == null) {
             refusal = checkPermissions(request);
         }
@@ -500,7 +506,7 @@ public final class StateMachine {
         };
     }
 
-    private @Nullable Refusal checkAlarms(InternalRaftRequest request) {
+    private @Nullable Refusal checkAlarms(InternalRaftRequest request, ApplyRules rules) {
         boolean isWrite = request.hasPut()
                 || request.hasDeleteRange()
                 || request.hasTxn()
@@ -580,7 +586,8 @@ public final class StateMachine {
     }
 
     private ApplyResult compact(long id, CompactionRequest request) {
-        boolean hashed = Feature.COMPACTION_HASHES.in(members.now().version());
+        // At the provisional version, the members may be of any release.
+        boolean hashed = Feature.COMPACTION_HASHES.in(clusterVersion()) || !VersionPolicy.isDecided(clusterVersion());
         return switch (store.compact(request.getRevision(), hashed)) {
             case Outcome.Refused<Compaction>(var reason) ->
                 new ApplyResult.Request(id, new Outcome.Refused<>(reason), false);

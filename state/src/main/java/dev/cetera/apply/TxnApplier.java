@@ -22,6 +22,7 @@ import dev.cetera.mvcc.RangeSummary;
 import dev.cetera.mvcc.View;
 import dev.cetera.mvcc.WriteTxn;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,10 +44,13 @@ final class TxnApplier {
 
     private final Lessor lessor;
     private final ResponseMemoryBudget budget;
+    private final Predicate<Feature> features;
 
     /// @param budget the memory budget for responses; if it is exhausted, changes are still applied but no response
     ///     is built
-    TxnApplier(Lessor lessor, ResponseMemoryBudget budget) {
+    /// @param features the features of the cluster version, which choose among the errors of a transaction; thread-safe
+    TxnApplier(Lessor lessor, ResponseMemoryBudget budget, Predicate<Feature> features) {
+        this.features = features;
         this.lessor = lessor;
         this.budget = budget;
     }
@@ -88,12 +92,16 @@ final class TxnApplier {
     @Nullable
     Refusal refusesRanges(View view, TxnRequest request) throws IOException {
         var path = choosePath(view::range, request);
-        return check(view::range, path) != null ? null : checkRanges(path, view.revision(), view.compactRevision());
+        var refusal = check(view::range, path, view);
+        if (refusal == null) {
+            return checkRanges(path, view.revision(), view.compactRevision());
+        }
+        return refusal == Refusal.FUTURE_REVISION || refusal == Refusal.COMPACTED ? refusal : null;
     }
 
     Outcome<TxnResponse> txn(WriteTxn txn, View before, TxnRequest request) throws IOException {
         var path = choosePath(txn::range, request);
-        var refusal = check(txn::range, path);
+        var refusal = check(txn::range, path, before);
         if (refusal == null) {
             refusal = checkRanges(path, before.revision(), before.compactRevision());
         }
@@ -178,13 +186,18 @@ final class TxnApplier {
 
     // Second pass: validation
 
-    private @Nullable Refusal check(RangeExecutor.Source source, Path path) throws IOException {
+    /// Validates the puts, and also the ranges if the cluster version validates the operations in order.
+    private @Nullable Refusal check(RangeExecutor.Source source, Path path, View before) throws IOException {
         int nested = 0;
         for (var op : path.ops()) {
             var refusal = switch (op.getRequestCase()) {
                 case REQUEST_PUT -> check(source, op.getRequestPut());
-                case REQUEST_TXN -> check(source, path.nested().get(nested++));
-                case REQUEST_RANGE, REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
+                case REQUEST_TXN -> check(source, path.nested().get(nested++), before);
+                case REQUEST_RANGE ->
+                    features.test(Feature.TXN_VALIDATED_IN_ORDER)
+                            ? checkRange(op.getRequestRange(), before.revision(), before.compactRevision())
+                            : null;
+                case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
             };
             if (refusal != null) {
                 return refusal;
@@ -194,10 +207,14 @@ final class TxnApplier {
     }
 
     private @Nullable Refusal check(RangeExecutor.Source source, PutRequest put) throws IOException {
+        boolean noLease = put.getLease() != 0 && !lessor.exists(put.getLease());
+        if (noLease && features.test(Feature.TXN_PUT_LEASE_FIRST)) {
+            return Refusal.LEASE_NOT_FOUND;
+        }
         if ((put.getIgnoreValue() || put.getIgnoreLease()) && !exists(source, put.getKey())) {
             return Refusal.KEY_NOT_FOUND;
         }
-        return put.getLease() != 0 && !lessor.exists(put.getLease()) ? Refusal.LEASE_NOT_FOUND : null;
+        return noLease ? Refusal.LEASE_NOT_FOUND : null;
     }
 
     private static boolean exists(RangeExecutor.Source source, ByteString key) throws IOException {
@@ -213,19 +230,22 @@ final class TxnApplier {
             Refusal refusal = null;
             if (op.hasRequestTxn()) {
                 refusal = checkRanges(path.nested().get(nested++), revision, compactRevision);
-            } else if (op.hasRequestRange() && op.getRequestRange().getRevision() != 0) {
-                long requested = op.getRequestRange().getRevision();
-                if (requested > revision) {
-                    refusal = Refusal.FUTURE_REVISION;
-                } else if (requested < compactRevision) {
-                    refusal = Refusal.COMPACTED;
-                }
+            } else if (op.hasRequestRange()) {
+                refusal = checkRange(op.getRequestRange(), revision, compactRevision);
             }
             if (refusal != null) {
                 return refusal;
             }
         }
         return null;
+    }
+
+    private static @Nullable Refusal checkRange(RangeRequest range, long revision, long compactRevision) {
+        long requested = range.getRevision();
+        if (requested > revision) {
+            return Refusal.FUTURE_REVISION;
+        }
+        return requested != 0 && requested < compactRevision ? Refusal.COMPACTED : null;
     }
 
     // Third pass: execution
@@ -268,7 +288,7 @@ final class TxnApplier {
     }
 
     Outcome<PutResponse> put(WriteTxn txn, PutRequest put) throws IOException {
-        // Unlike in a transaction, etcd checks the lease first.
+        // Outside a transaction, every release checks the lease first.
         if (put.getLease() != 0 && !lessor.exists(put.getLease())) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }

@@ -246,10 +246,10 @@ public final class Authorization {
         return leaseRevoke(id);
     }
 
-    /// Checks read permission on keys that are attached to leases.
+    /// Checks read permission on keys that are attached to leases. As in etcd, root's auth revision is not checked.
     public @Nullable Refusal leasedKeys(Iterable<byte[]> keys) {
         var refusal = somebody();
-        if (refusal == null && authSnapshot.enabled()) {
+        if (refusal == null && root() != null) {
             for (var key : keys) {
                 refusal = authSnapshot.checkRange(who, key, NO_END, Kind.READ, rules);
                 if (refusal != null) {

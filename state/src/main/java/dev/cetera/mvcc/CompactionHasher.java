@@ -17,8 +17,6 @@ final class CompactionHasher {
 
     private byte[] lastKey = {};
     private boolean anyLiveKey;
-    /// Whether a record was omitted that etcd would hash if its compaction kept no records.
-    private boolean anyOmitted;
 
     /// @param previous the revision of the previous compaction; -1 for none
     CompactionHasher(long revision, long previous, CompactionHashes results) {
@@ -40,17 +38,12 @@ final class CompactionHasher {
         if (retained || Revision.mainOf(revisionKey) > previous) {
             crc.update(revisionKey);
             crc.update(record.asByteBuffer());
-        } else if (Revision.mainOf(revisionKey) != previous || !Revision.isTombstone(revisionKey)) {
-            anyOmitted = true;
         }
     }
 
-    /// Publishes the hash. An [ambiguous][KvHash#ambiguous] hash is published only if no record was omitted,
-    /// because only then does every etcd release compute the same value during its compaction.
+    /// Publishes the hash. An [ambiguous][KvHash#ambiguous] one equals that of etcd 3.5.16 and later, which retain a
+    /// tombstone at the compaction's revision. It is served to clients, but not compared with peers.
     void finish() {
-        boolean ambiguous = !anyLiveKey && previous > 0;
-        if (!ambiguous || !anyOmitted) {
-            results.add(new KvHash((int) crc.getValue(), revision, previous, ambiguous));
-        }
+        results.add(new KvHash((int) crc.getValue(), revision, previous, !anyLiveKey && previous > 0));
     }
 }

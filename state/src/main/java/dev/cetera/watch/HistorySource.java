@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The read access to the store that watches need. Thread-safe; no call waits for the applier or blocks it.
 public interface HistorySource {
-    /// Returns the store's compact revision; zero or less if it was never compacted.
+    /// Returns the store's compact revision; -1 if it was never compacted.
     long compacted();
 
     /// See [Store#history].

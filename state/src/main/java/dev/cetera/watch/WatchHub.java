@@ -196,7 +196,8 @@ public final class WatchHub {
         stream.pendingResponses.add(Response.created(id, revision));
         long from = spec.startRevision() == 0 ? revision + 1 : spec.startRevision();
         long compacted = historySource.compacted();
-        if (compacted > 0 && from < compacted) {
+        // As in etcd, this includes a start below -1, the compact revision of a store that was never compacted.
+        if (from < compacted) {
             stream.end(Response.compacted(id, compacted));
             return;
         }

@@ -173,4 +173,24 @@ class ApplyRulesByVersionTest {
         done("alarm {action: ACTIVATE memberID: 1}");
         assertThat(machine.state.alarms().list()).hasSize(minor >= 5 ? 0 : 1);
     }
+
+    @Test
+    void aTransactionWithSeveralErrors() throws IOException {
+        assertThat(apply("txn {success {request_range {key: 'a' revision: 9}} success {request_put {key: 'a' lease: 9}}}"))
+                .isEqualTo(minor >= 6 ? Refusal.FUTURE_REVISION : Refusal.LEASE_NOT_FOUND);
+        assertThat(apply("txn {success {request_put {key: 'a' lease: 9}} success {request_range {key: 'a' revision: 9}}}"))
+                .isEqualTo(Refusal.LEASE_NOT_FOUND);
+        assertThat(apply("txn {success {request_put {key: 'a' lease: 9 ignore_value: true}}}"))
+                .isEqualTo(minor >= 7 ? Refusal.LEASE_NOT_FOUND : Refusal.KEY_NOT_FOUND);
+    }
+
+    @Test
+    void atAdmissionAnAlarmPrecedesAnUnreadableRevision() throws IOException {
+        var request = txn(op(Machine.range("a").setRevision(9)))
+                .addSuccess(op(put("a", "v")))
+                .build();
+        assertThat(machine.state.refusesRanges(request)).isEqualTo(Refusal.FUTURE_REVISION);
+        done("alarm {action: ACTIVATE memberID: 1 alarm: NOSPACE}");
+        assertThat(machine.state.refusesRanges(request)).isEqualTo(Refusal.NO_SPACE);
+    }
 }

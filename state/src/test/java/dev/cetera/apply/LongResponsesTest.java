@@ -57,7 +57,7 @@ final class LongResponsesTest {
         var store = machine.state.store();
         var before = store.view();
         var txn = store.begin();
-        var outcome = new TxnApplier(machine.state.leases(), roomFor(keyValues)).txn(txn, before, request.build());
+        var outcome = new TxnApplier(machine.state.leases(), roomFor(keyValues), _ -> false).txn(txn, before, request.build());
         txn.end();
         return outcome;
     }
@@ -91,7 +91,7 @@ final class LongResponsesTest {
 
     @Test
     void aDeletionIsMadeThoughWhatItDeletedIsNotTold() throws IOException {
-        var txnApplier = new TxnApplier(machine.state.leases(), roomFor(1));
+        var txnApplier = new TxnApplier(machine.state.leases(), roomFor(1), _ -> false);
         var txn = machine.state.store().begin();
         assertThat(txnApplier.delete(txn, delete("k0", "k3").setPrevKv(true).build()))
                 .isInstanceOfSatisfying(
@@ -122,9 +122,9 @@ final class LongResponsesTest {
     void readsAloneAreRefused() throws IOException {
         var request = TxnRequest.newBuilder().addSuccess(op(all())).build();
         var view = machine.state.store().view();
-        assertThat(new TxnApplier(machine.state.leases(), roomFor(KEYS)).read(view, request))
+        assertThat(new TxnApplier(machine.state.leases(), roomFor(KEYS), _ -> false).read(view, request))
                 .isInstanceOf(Outcome.Done.class);
-        assertThat(new TxnApplier(machine.state.leases(), roomFor(KEYS / 2)).read(view, request))
+        assertThat(new TxnApplier(machine.state.leases(), roomFor(KEYS / 2), _ -> false).read(view, request))
                 .isEqualTo(new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE));
     }
 

@@ -254,7 +254,7 @@ class StateMachineTest {
         machine.entry(compact(machine.revision()));
         var request = txn().addCompare(compare("a", CompareTarget.CREATE, CompareResult.GREATER))
                 .build();
-        var txnApplier = new TxnApplier(machine.state.leases(), new ResponseMemoryBudget(0));
+        var txnApplier = new TxnApplier(machine.state.leases(), new ResponseMemoryBudget(0), _ -> false);
         assertThat(txnApplier.read(before, request)).isEqualTo(new Outcome.Refused<>(Refusal.COMPACTED));
         assertThat(machine.state.read(request))
                 .isInstanceOfSatisfying(

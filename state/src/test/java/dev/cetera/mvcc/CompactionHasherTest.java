@@ -6,7 +6,8 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Revision;
 import java.lang.foreign.MemorySegment;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A compaction at revision 5 that follows one at revision 3 and leaves no live key.
 final class CompactionHasherTest {
@@ -22,9 +23,10 @@ final class CompactionHasherTest {
         hasher.finish();
     }
 
-    @Test
-    void aHashThatAllReleasesAgreeOnIsServedButNotCompared() {
-        compactStartingWith(Revision.tombstoneKey(3, 0));
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theHashSkipsTheOlderRecordsAndIsNotComparedWithPeers(boolean tombstone) {
+        compactStartingWith(tombstone ? Revision.tombstoneKey(3, 0) : Revision.putKey(3, 0));
 
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
@@ -34,12 +36,5 @@ final class CompactionHasherTest {
         crc.update(RECORD);
         assertThat(results.at(5)).isEqualTo(new KvHash((int) crc.getValue(), 5, 3, true));
         assertThat(results.after(0)).isEmpty();
-    }
-
-    @Test
-    void aHashThatDependsOnTheReleaseIsNotServed() {
-        compactStartingWith(Revision.putKey(3, 0));
-
-        assertThat(results.at(5)).isNull();
     }
 }

@@ -62,6 +62,41 @@ class WatchHubStoreTest {
     }
 
     @Test
+    void aKeyThatIsDeletedAndCreatedInOneRevisionHasNoPreviousValue() throws IOException {
+        try (var backend = Backend.open(new FakeDisk(1), Path.of("/db"))) {
+            var store = Store.restore(backend).store();
+            var key = MemoryStore.bytes("k");
+            var all = new ArrayList<Changes>();
+            for (int i = 0; i < 2; i++) {
+                var txn = store.begin();
+                txn.deleteRange(key, new byte[1]);
+                txn.put(key, key, 0);
+                all.add(txn.end());
+            }
+            var ring = new EventRing(64, 1 << 20, store.view().revision());
+            var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
+
+            watchFrom(hub, 1, all, previousOf(all));
+        }
+    }
+
+    @Test
+    void aStartBelowMinusOneIsCompactedEvenWithoutACompaction() throws IOException {
+        try (var backend = Backend.open(new FakeDisk(1), Path.of("/db"))) {
+            var store = Store.restore(backend).store();
+            var ring = new EventRing(64, 1 << 20, store.view().revision());
+            var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
+            var client = new TestClient();
+            var stream = hub.open(client, 0);
+            client.useRequest();
+
+            hub.create(stream, WatchSpec.of(everything()).startingAt(-2));
+
+            assertThat(client.last()).isEqualTo(Response.compacted(0, -1));
+        }
+    }
+
+    @Test
     void whatHasChangedElsewhereIsNotReadForALateWatcher() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);

@@ -14,7 +14,6 @@ import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.model.State;
 import dev.cetera.mvcc.Outcome.Done;
-import dev.cetera.mvcc.Outcome.Refused;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -151,8 +150,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             case Outcome.Refused refused ->
                 kind == Kind.UNKNOWN
                         ? step.outcome() instanceof Done
-                        : step.outcome() instanceof Refused(var why)
-                                && why.text().equals(refused.text());
+                        : step.mayFailWith(refused.text());
             case Outcome.Unknown _ -> step.outcome() instanceof Done;
             case Outcome.Answered(var response) ->
                 step.outcome() instanceof Done(var expected)

@@ -36,7 +36,20 @@ public final class State {
             new State(RevisionState.FIRST, -1, SortedTree.empty(Comparator.<Long>naturalOrder()), 0);
 
     /// The result of a request. A rejected request leaves the state unchanged.
-    public record Step(State after, Outcome<? extends Message> outcome) {}
+    ///
+    /// @param otherErrors the errors that later releases report for a transaction with several invalid operations
+    public record Step(State after, Outcome<? extends Message> outcome, List<Refusal> otherErrors) {
+        Step(State after, Outcome<? extends Message> outcome) {
+            this(after, outcome, List.of());
+        }
+
+        /// Returns whether some release rejects the request with an error of this text.
+        public boolean mayFailWith(String text) {
+            return outcome instanceof Refused<?>(var why)
+                    && (why.text().equals(text)
+                            || otherErrors.stream().map(Refusal::text).anyMatch(text::equals));
+        }
+    }
 
     private final RevisionState now;
     private final long compacted;

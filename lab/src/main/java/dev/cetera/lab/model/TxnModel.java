@@ -18,8 +18,10 @@ import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.mvcc.Outcome.Done;
+import dev.cetera.mvcc.Outcome.Refused;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The execution of one request: its changes share a revision, and later operations see the effects of earlier ones.
@@ -54,8 +56,7 @@ final class TxnModel {
     // Single requests
 
     State.Step put(PutRequest put) {
-        boolean noLease = put.getLease() != 0 && leases.get(put.getLease()) == null;
-        var refusal = noLease ? Refusal.LEASE_NOT_FOUND : refusal(put);
+        var refusal = leaseFirstRefusal(put);
         return refusal != null ? state.refused(refusal) : done(checkedPut(put));
     }
 
@@ -70,13 +71,18 @@ final class TxnModel {
 
     State.Step txn(TxnRequest request) {
         var path = decide(request);
-        var refusal = putRefusal(path);
+        var refusal = firstRefusal(path, this::refusal, _ -> null);
         if (refusal == null) {
-            refusal = rangeRefusal(path);
+            refusal = firstRefusal(path, _ -> null, this::checkedRange);
         }
-        return refusal != null
-                ? state.refused(refusal)
-                : done(run(path).setHeader(State.header(revision())).build());
+        if (refusal == null) {
+            return done(run(path).setHeader(State.header(revision())).build());
+        }
+        // 3.6 validates the operations in order, and 3.7 also a put's lease before its key.
+        var later = List.of(
+                Objects.requireNonNull(firstRefusal(path, this::refusal, this::checkedRange)),
+                Objects.requireNonNull(firstRefusal(path, this::leaseFirstRefusal, this::checkedRange)));
+        return new State.Step(state, new Refused<>(refusal), later);
     }
 
     void delete(ByteString key) {
@@ -98,6 +104,10 @@ final class TxnModel {
             return Refusal.KEY_NOT_FOUND;
         }
         return put.getLease() != 0 && leases.get(put.getLease()) == null ? Refusal.LEASE_NOT_FOUND : null;
+    }
+
+    private @Nullable Refusal leaseFirstRefusal(PutRequest put) {
+        return put.getLease() != 0 && leases.get(put.getLease()) == null ? Refusal.LEASE_NOT_FOUND : refusal(put);
     }
 
     private PutResponse checkedPut(PutRequest put) {
@@ -196,15 +206,20 @@ final class TxnModel {
         };
     }
 
-    private @Nullable Refusal putRefusal(Path path) {
+    private interface Check<T> {
+        @Nullable
+        Refusal of(T request);
+    }
+
+    private static @Nullable Refusal firstRefusal(Path path, Check<PutRequest> puts, Check<RangeRequest> ranges) {
         int nested = 0;
         for (var op : path.ops()) {
-            Refusal refusal = null;
-            if (op.hasRequestPut()) {
-                refusal = refusal(op.getRequestPut());
-            } else if (op.hasRequestTxn()) {
-                refusal = putRefusal(path.nested().get(nested++));
-            }
+            var refusal = switch (op.getRequestCase()) {
+                case REQUEST_PUT -> puts.of(op.getRequestPut());
+                case REQUEST_RANGE -> ranges.of(op.getRequestRange());
+                case REQUEST_TXN -> firstRefusal(path.nested().get(nested++), puts, ranges);
+                case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
+            };
             if (refusal != null) {
                 return refusal;
             }
@@ -214,27 +229,12 @@ final class TxnModel {
 
     /// Validates the revision of a range in a transaction. Unlike in a standalone range, a negative revision counts
     /// as compacted.
-    private @Nullable Refusal checkedRange(long requested) {
+    private @Nullable Refusal checkedRange(RangeRequest range) {
+        long requested = range.getRevision();
         if (requested > start.revision()) {
             return Refusal.FUTURE_REVISION;
         }
         return requested != 0 && requested < state.compacted() ? Refusal.COMPACTED : null;
-    }
-
-    private @Nullable Refusal rangeRefusal(Path path) {
-        int nested = 0;
-        for (var op : path.ops()) {
-            Refusal refusal = null;
-            if (op.hasRequestRange()) {
-                refusal = checkedRange(op.getRequestRange().getRevision());
-            } else if (op.hasRequestTxn()) {
-                refusal = rangeRefusal(path.nested().get(nested++));
-            }
-            if (refusal != null) {
-                return refusal;
-            }
-        }
-        return null;
     }
 
     private TxnResponse.Builder run(Path path) {

@@ -130,7 +130,7 @@ public final class Proposer {
             return;
         }
         if (Quota.hidesPuts(complete) && machine.alarms().raised(AlarmType.NOSPACE)) {
-            callback.refused(Refusal.NO_SPACE);
+            callback.refused(machine.alarms().raised(AlarmType.CORRUPT) ? Refusal.CORRUPT : Refusal.NO_SPACE);
             return;
         }
         // Alarms are exempt, because they stop the writes that keep a member behind.

@@ -88,10 +88,12 @@ final class MaintenanceRequests {
         // members.
         if (Feature.STORAGE_STATUS.in(engine.release()) || target != null) {
             response.setStorageVersion(version == null ? "" : version.text())
-                    .setDbSizeQuota(engine.config().shownQuotaBytes())
                     .setDowngradeInfo(DowngradeInfo.newBuilder()
                             .setEnabled(target != null)
                             .setTargetVersion(target == null ? "" : target.text()));
+        }
+        if (Feature.STORAGE_STATUS.in(engine.release())) {
+            response.setDbSizeQuota(engine.config().shownQuotaBytes());
         }
         if (status.leader() == 0) {
             response.addErrors(Refusal.NO_LEADER.text());
@@ -138,7 +140,7 @@ final class MaintenanceRequests {
         boolean current = revision == 0;
         keyHashes.later(callback, () -> {
             long began = engine.time().nanos();
-            var hash = engine.machine().hashKv(revision);
+            var hash = engine.machine().hashKv(revision, engine.usableVersion());
             engine.meters().hashedKeys(engine.time().nanos() - began);
             switch (hash) {
                 case Outcome.Done<KvHash>(var found)
