@@ -4,6 +4,7 @@ import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,9 @@ final class CallComparison {
 
     /// The minimum TTL of a lease that is kept. A shorter lease could expire during a history.
     private static final long LONG_TTL = 3600;
+
+    private static final int HASH_ATTEMPTS = 6;
+    private static final Duration HASH_PAUSE = Duration.ofMillis(300);
 
     private record Tokens(@Nullable String mixed, @Nullable String reference, long issuedAt) {
         static final Tokens NONE = new Tokens(null, null, 0);
@@ -91,7 +96,7 @@ final class CallComparison {
         }
         Both<Outcome> outcomes;
         if (plan.refusals().isEmpty()) {
-            outcomes = Both.run(() -> send(mixed, call, token.mixed()), () -> send(reference, call, token.reference()));
+            outcomes = sendToBoth(call, token);
         } else {
             Outcome actual = send(mixed, call, token.mixed());
             KnownDifference refusal = plan.explainRefusal(actual);
@@ -129,6 +134,24 @@ final class CallComparison {
             topology.runningVoters().forEach(cluster.client()::catchUp);
         }
         cluster.client().catchUp(call.member());
+    }
+
+    /// A member caches the hash of a compaction when that has finished in the background, so a HashKV at its
+    /// revision is repeated while the outcomes differ.
+    private Both<Outcome> sendToBoth(Call call, Tokens token) {
+        boolean mayRace = call.request() instanceof HashKVRequest hash
+                && hash.getRevision() == facts().compacted();
+        for (int attempt = 1; ; attempt++) {
+            Both<Outcome> outcomes =
+                    Both.run(() -> send(mixed, call, token.mixed()), () -> send(reference, call, token.reference()));
+            if (!mayRace
+                    || attempt == HASH_ATTEMPTS
+                    || Normalizer.normalize(call.request(), outcomes.mixed())
+                            .equals(Normalizer.normalize(call.request(), outcomes.reference()))) {
+                return outcomes;
+            }
+            LockSupport.parkNanos(HASH_PAUSE.toNanos());
+        }
     }
 
     private Outcome send(Deployment cluster, Call call, @Nullable String token) {

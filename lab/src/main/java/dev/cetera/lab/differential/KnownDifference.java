@@ -14,7 +14,7 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
@@ -23,6 +23,7 @@ import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.lab.differential.Rule.Answered;
 import dev.cetera.lab.differential.Rule.Harmful;
@@ -63,10 +64,7 @@ enum KnownDifference {
     IGNORING_PUT_AFTER_OPEN_DELETE(
             "Transaction with an open-ended delete and an `ignore_value` or `ignore_lease` put in that range",
             new Harmful(
-                    s -> s.has(
-                                    DeleteRangeRequest.class,
-                                    delete -> delete.getRangeEnd().equals(Values.ALL))
-                            && s.has(PutRequest.class, put -> put.getIgnoreValue() || put.getIgnoreLease()),
+                    s -> s.putsAfterOpenDelete(put -> put.getIgnoreValue() || put.getIgnoreLease()),
                     "duplicate key")),
 
     INVALID_MEMBER_URLS(
@@ -86,12 +84,46 @@ enum KnownDifference {
                     "")),
 
     SEVERAL_TXN_ERRORS(
-            "Transaction with an unreadable revision before an invalid put",
+            "Transaction with several invalid operations, at the provisional version",
             new Answered((s, mixed, go) -> s.entersAtCetera()
                     && s.is("Txn")
-                    && !s.entryBefore(V3_6)
+                    && s.topology().isProvisional()
                     && mixed.failedWith("key not found|lease not found")
-                    && go.failedWith("required revision"))),
+                    && go.failedWith("required revision|lease not found"))),
+    NESTED_PUT_OVER_QUOTA(
+            "Put in a nested transaction, over quota",
+            new Refused(
+                    s -> s.anyBefore(V3_5) && s.facts().alarms().contains(AlarmType.NOSPACE) && s.hasNestedTxn(),
+                    "space exceeded")),
+    ORDER_OF_TIES(
+            "Keys that are equal in the sort target",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.has(RangeRequest.class, KnownDifference::sortsByOtherThanKey)
+                    && counts(go, s.entryBefore(V3_4) ? 7 : 13)
+                    && equalWithout(mixed, go, "kvs"))),
+    SORTED_RANGE_STREAM(
+            "RangeStream with a sort target other than the key, and no order",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.is("RangeStream")
+                    && s.has(RangeRequest.class, KnownDifference::sortsByOtherThanKey)
+                    && mixed.succeeded()
+                    && go.succeeded())),
+
+    DELETE_AT_COMPACTED_REVISION(
+            "Delete exactly at the compaction revision",
+            new Skipped(s -> s.topology().hasRunBefore(V3_5)
+                    && s.facts().compacted() > 0
+                    && s.has(
+                            WatchCreateRequest.class,
+                            create -> create.getStartRevision() == s.facts().compacted()))),
+    PREVIOUS_VALUE_OF_NEW_KEY(
+            "`prev_kv` of a key that one transaction deletes and creates again",
+            new Skipped(s -> s.anyBefore(V3_4) && s.putsAfterOpenDelete(_ -> true))),
+    WATCH_FROM_MINUS_ONE(
+            "Watch from revision -1",
+            new Skipped(s ->
+                    s.entryBefore(V3_5) && s.has(WatchCreateRequest.class, create -> create.getStartRevision() == -1))),
+
     EXTREME_LEASE_ID(
             "Client-chosen ID that is negative or the largest int64",
             new Harmful(
@@ -111,22 +143,20 @@ enum KnownDifference {
             new Refused(
                     s -> s.entryBefore(V3_5)
                             && s.facts().authEnabled()
-                            && s.is(
-                                    "Compact",
-                                    "Alarm",
-                                    "MoveLeader",
-                                    "LeaseGrant",
-                                    "LeaseRevoke",
-                                    "LeaseKeepAlive",
-                                    "LeaseTimeToLive",
-                                    "LeaseLeases"),
+                            && (s.is("Compact", "Alarm", "MoveLeader") || s.isLeaseCall()),
                     Errors.DENIED)),
+    JWT_OF_DELETED_USER(
+            "Lease RPCs and `alarm list` with the JWT of a deleted user",
+            new Refused(s -> s.hasJwt() && s.callerIsDeleted() && (s.isLeaseCall() || s.is("Alarm")), Errors.DENIED)),
+    REVOKE_WITH_OUTDATED_JWT(
+            "LeaseRevoke by root with an outdated JWT",
+            new Refused(s -> s.hasJwt() && s.call().caller().isRoot() && s.is("LeaseRevoke"), "revision.* is old")),
 
     KEEP_ALIVE_WITH_UNKNOWN_TOKEN(
             "LeaseKeepAlive",
             new Answered((s, mixed, go) -> s.entersAtCetera()
                     && s.is("LeaseKeepAlive")
-                    && mixed.succeeded()
+                    && (mixed.succeeded() || (s.hasJwt() && mixed.failedWith("permission denied")))
                     && go.failedWith(Client.STALE_TOKEN))),
     OPEN_ENDED_WATCH(
             "Open-ended watch",
@@ -168,11 +198,15 @@ enum KnownDifference {
                     AuthRoleGrantPermissionRequest.class, grant -> s.facts().grants(grant.getName()) >= 12))),
 
     CREDENTIALS_FIRST(
-            "Invalid request with an invalid token; invalid `member add` without root",
+            "Invalid request with an invalid token; invalid `member add` or password without root",
             new Answered((s, mixed, go) -> s.entersAtCetera()
-                    && mixed.failedWith(
-                            s.is("MemberAdd") ? Errors.DENIED + "|user name not found" : "invalid auth token")
+                    && mixed.failedWith(s.is("MemberAdd") || s.setsPassword() ? Errors.DENIED : "invalid auth token")
                     && go.failedWith(Errors.INVALID))),
+    OVERSIZED_AT_LEARNER(
+            "Oversized write at a learner",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && mixed.failedWith("not supported for learner")
+                    && go.failedWith("larger than max"))),
 
     TRANSFER_TO_NON_MEMBER(
             "MoveLeader to a non-member",
@@ -250,7 +284,18 @@ enum KnownDifference {
 
     PASSWORD_DURING_UPGRADE(
             "Password that is set at a 3.5 member beside 3.4 members",
-            new Skipped(s -> s.spans(V3_5) && s.is("UserAdd", "UserChangePassword"))),
+            new Skipped(s -> s.spans(V3_5) && s.setsPassword())),
+    HASHED_BY_CETERA(
+            "Passwords in the raft log",
+            new Skipped(s -> s.anyBefore(V3_5) && s.topology().goReleases().isEmpty() && s.setsPassword())),
+    HASH_FROM_CLIENT(
+            "`hashedPassword` (a 3.5 field) that a client sends to a 3.3 member",
+            new Skipped(s -> !s.entersAtCetera()
+                    && s.entryBefore(V3_4)
+                    && (s.has(AuthUserAddRequest.class, add -> !add.getHashedPassword().isEmpty())
+                            || s.has(
+                                    AuthUserChangePasswordRequest.class,
+                                    change -> !change.getHashedPassword().isEmpty())))),
 
     EMPTY_PASSWORD_BEFORE_VERSION(
             "Change to the empty password while the cluster version is provisional",
@@ -281,13 +326,18 @@ enum KnownDifference {
             new Refused(
                     s -> s.options().contains(Script.Option.SMALL_QUOTA)
                             && s.has(PutRequest.class, Placeholders::isLarge),
-                    "request is too large|" + Errors.DENIED)),
+                    "request is too large|key is not provided|" + Errors.DENIED)),
 
     LATER_METHODS(
             "Method of a later release",
             new Answered((s, _, go) -> s.entersAtCetera()
                     && s.is("RangeStream", "AuthStatus", "Downgrade", "MemberPromote")
                     && go.failedWith("^UNIMPLEMENTED: unknown method"))),
+
+    DOWNGRADE_FROM_3_5(
+            "Downgrade call at cluster version 3.5",
+            new Answered((s, mixed, go) ->
+                    s.is("Downgrade") && mixed.failedWith("needs cluster version 3.6") && go.succeeded())),
 
     LEASE_OF_KEYS_ONLY(
             "`lease` in the response to a `keys_only` range",
@@ -302,11 +352,12 @@ enum KnownDifference {
                     && equalWithout(mixed, go, "raftAppliedIndex", "dbSizeInUse", "errors")));
 
     private static final class Errors {
-        static final String DENIED = "permission denied|user name is empty|" + Client.STALE_TOKEN;
+        static final String DENIED = "permission denied|user name is empty|user name not found|" + Client.STALE_TOKEN;
 
         /// The validation errors that etcd returns before it checks the token.
         static final String INVALID = "is (not )?provided|duplicate key|too many operations|invalid sort option"
-                + "|key not found|larger than max|URLs are invalid|space exceeded|RangeStream does not support";
+                + "|key not found|larger than max|URLs are invalid|space exceeded|RangeStream does not support"
+                + "|password length exceeds|not supported for learner";
     }
 
     private final String documentedCase;
@@ -336,15 +387,28 @@ enum KnownDifference {
                 || range.getSortTarget() == RangeRequest.SortTarget.UNRECOGNIZED;
     }
 
+    private static boolean sortsByOtherThanKey(RangeRequest range) {
+        return range.getSortTarget() != RangeRequest.SortTarget.KEY;
+    }
+
+    /// Returns whether a range of the response covers at least this many keys. Go's sort is stable for fewer than 7
+    /// elements in the build of 3.3.15, and for fewer than 13 in later ones.
+    private static boolean counts(Outcome outcome, int keys) {
+        var response = outcome.response();
+        return response != null
+                && Messages.find(response, RangeResponse.class).stream().anyMatch(range -> range.getCount() >= keys);
+    }
+
     private static boolean raises(Situation s, AlarmType type) {
         return s.has(
                 AlarmRequest.class, alarm -> alarm.getAction() == AlarmAction.ACTIVATE && alarm.getAlarm() == type);
     }
 
     private static boolean hasUncheckedParts(Situation s) {
-        return s.is("Txn")
-                && s.mayBeDenied()
+        boolean inTxn = s.is("Txn")
                 && (s.hasNestedTxn() || s.has(PutRequest.class, put -> put.getPrevKv() || put.getLease() != 0));
+        // These put a key with a lease in a transaction.
+        return s.mayBeDenied() && (inTxn || s.is("Lock", "Campaign", "Proclaim"));
     }
 
     private static boolean coversNoKey(Permission permission) {

@@ -115,8 +115,9 @@ final class Replay {
             boolean stops = action == Action.STOP || action == Action.KILL || action == Action.UPGRADE;
             for (Deployment cluster : List.of(mixed, reference)) {
                 if ((stops || mode == Mode.FORCE_NEW_CLUSTER)
-                        && topology.version().before(Release.V3_4)) {
-                    // etcd 3.3.15 reapplies auth entries on restart unless a key was written after them.
+                        && topology.version().before(Release.V3_5)) {
+                    // On restart, etcd 3.3 and 3.4 apply the entries after the last key change again: auth entries
+                    // twice, and writes that an alarm had rejected.
                     var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
                 }
                 topology.running().forEach(cluster.client()::catchUp);

@@ -70,6 +70,30 @@ record Situation(
                 && (options.contains(Script.Option.JWT) || !call.caller().isRoot());
     }
 
+    /// Returns whether the caller has a JWT, which stays valid when users and roles change.
+    boolean hasJwt() {
+        return facts.authEnabled() && options.contains(Script.Option.JWT) && call.caller() instanceof Caller.User;
+    }
+
+    boolean callerIsDeleted() {
+        return call.caller() instanceof Caller.User user && !facts.passwords().containsKey(user.name());
+    }
+
+    boolean setsPassword() {
+        return is("UserAdd", "UserChangePassword");
+    }
+
+    boolean isLeaseCall() {
+        return is("LeaseGrant", "LeaseRevoke", "LeaseKeepAlive", "LeaseTimeToLive", "LeaseLeases");
+    }
+
+    /// Returns whether this is a transaction that may delete a key and put it again. etcd's check for duplicate keys
+    /// overlooks an open-ended range.
+    boolean putsAfterOpenDelete(Predicate<PutRequest> condition) {
+        return has(DeleteRangeRequest.class, delete -> delete.getRangeEnd().equals(Values.ALL))
+                && has(PutRequest.class, condition);
+    }
+
     boolean isWritingTxn() {
         return is("Txn") && (has(PutRequest.class, _ -> true) || has(DeleteRangeRequest.class, _ -> true));
     }

@@ -49,6 +49,7 @@ final class Topology {
 
     private final SortedMap<Integer, Slot> members = new TreeMap<>();
     private final Set<Integer> removed = new TreeSet<>();
+    private final Release initial;
     private Release version;
     private boolean provisional = true;
     private boolean downgrading;
@@ -58,6 +59,7 @@ final class Topology {
     private @Nullable Release backup;
 
     Topology(Release release, int founders) {
+        initial = release;
         version = release;
         for (int member = 1; member <= founders; member++) {
             members.put(member, new Slot(true, false, release));
@@ -72,6 +74,11 @@ final class Topology {
     /// Returns whether the cluster version is still 3.0 because the members have never all run at once.
     boolean isProvisional() {
         return provisional;
+    }
+
+    /// Returns whether the cluster has or had members of a release before this one.
+    boolean hasRunBefore(Release release) {
+        return initial.before(release) || version.before(release);
     }
 
     boolean isDowngrading() {

@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs one short history for each release. `-Dcetera.server=PROGRAM` tests another build.
 @Tag("interop")
@@ -58,6 +63,27 @@ class DifferentialInteropTest {
     void theMixedClusterBehavesAsTheAllGoCluster(History history) throws Exception {
         Script script = HistoryGenerator.generate(Release.parse(history.release()), history.seed());
         assertThat(ScriptFormat.print(script)).containsPattern("(?s)" + history.pattern());
+        assertPasses(script);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.5", "3.6", "3.7"})
+    void rareCallsGetTheResponsesOfEtcd(String release) throws Exception {
+        String text = Files.readString(Path.of("src/test/resources/dev/cetera/lab/differential/rare-calls.txt"));
+        assertPasses(ScriptFormat.parse(text.replace("RELEASE", release)));
+    }
+
+    @Test
+    void aWatchFromBelowMinusOneIsCompactedAt33() throws Exception {
+        assertPasses(ScriptFormat.parse("""
+                cluster 3.3 2
+                start m1=etcd-3.3 m2=cetera
+                call m1 - Put key: "a"
+                call m2 - Watch create_request { key: "a" start_revision: -2 }
+                """));
+    }
+
+    private void assertPasses(Script script) throws IOException {
 
         var output = new StringWriter();
         var runner = new Runner(Program.underTest(), evidence.directory(), Duration.ZERO, new PrintWriter(output));
