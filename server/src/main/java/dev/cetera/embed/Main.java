@@ -23,6 +23,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -168,6 +169,9 @@ public final class Main {
             cetera = Cetera.start(config, nodes, logs::level, why -> {
                 if (why instanceof RemovedException) {
                     end.complete(EXIT_REMOVED);
+                } else if (why instanceof RuntimeException bug && !(bug instanceof UncheckedIOException)) {
+                    LOG.critical(reason(bug), bug);
+                    end.complete(EXIT_FATAL);
                 } else {
                     LOG.critical(reason(why));
                     end.complete(EXIT_FATAL);

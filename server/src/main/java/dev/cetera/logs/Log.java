@@ -39,6 +39,14 @@ public final class Log {
         log(LogLevel.CRITICAL, text);
     }
 
+    /// Logs a bug, with its stack trace.
+    public void critical(String text, Throwable bug) {
+        var record = new EventRecord(LogLevel.CRITICAL.level(), text, null);
+        record.setLoggerName(logger.getName());
+        record.setThrown(bug);
+        logger.log(record);
+    }
+
     public void error(String text) {
         log(LogLevel.ERROR, text);
     }
