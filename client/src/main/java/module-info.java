@@ -5,7 +5,6 @@ module dev.cetera.client {
     requires com.google.protobuf;
     requires io.grpc;
     requires io.grpc.netty.shaded;
-    requires java.naming;
     requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 

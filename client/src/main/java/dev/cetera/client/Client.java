@@ -2,10 +2,10 @@ package dev.cetera.client;
 
 import dev.cetera.client.transport.CallSettings;
 import dev.cetera.client.transport.ChainedFuture;
-import dev.cetera.client.transport.EndpointAddress;
-import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.client.transport.Transport;
 import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.TlsContexts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import java.time.Duration;

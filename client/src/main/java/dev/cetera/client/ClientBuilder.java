@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-import dev.cetera.client.transport.SrvRecord;
+import dev.cetera.endpoint.SrvRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

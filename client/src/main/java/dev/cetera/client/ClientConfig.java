@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.endpoint.EndpointAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

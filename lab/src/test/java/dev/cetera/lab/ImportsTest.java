@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api x509 prometheus golang version raft
+            testkit api x509 endpoint prometheus golang version raft
             disk bolt raftpb wal snap
             heap schema mvcc watch lease auth entry v2 cluster apply
             client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming

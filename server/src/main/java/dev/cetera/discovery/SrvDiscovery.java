@@ -1,8 +1,8 @@
 package dev.cetera.discovery;
 
-import dev.cetera.client.transport.SrvRecord;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
+import dev.cetera.endpoint.SrvRecord;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.cetera.embed;
 
-import dev.cetera.client.transport.EndpointAddress;
-import dev.cetera.client.transport.SrvRecord;
 import dev.cetera.config.Config;
 import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
+import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.SrvRecord;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;

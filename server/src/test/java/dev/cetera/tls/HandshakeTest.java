@@ -3,9 +3,9 @@ package dev.cetera.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.PeerAddress;
+import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.tls.TestAuthority.Signed;
 import dev.cetera.tls.TestAuthority.Wish;
 import io.netty.buffer.UnpooledByteBufAllocator;

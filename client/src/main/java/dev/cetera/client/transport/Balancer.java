@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.endpoint.EndpointAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.TlsContexts;
 import io.grpc.ManagedChannel;
 import io.grpc.NameResolver;
 import io.grpc.netty.shaded.io.grpc.netty.NegotiationType;

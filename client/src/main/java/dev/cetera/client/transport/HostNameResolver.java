@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;

@@ -5,6 +5,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Context;

@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.endpoint.EndpointAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@
 /// - [Endpoint] holds one connection and detects when it hangs; [Balancer] picks an endpoint.
 /// - [LeaderMonitor] finds the members that have no leader, and moves calls away from them.
 /// - [UnaryCall] is one request with all its attempts; [StreamCall] is one stream.
-/// - [AuthTokenCache] handles authentication, and [TlsContexts] handles TLS.
+/// - [AuthTokenCache] handles authentication.
 /// - [CallFuture] is the future of a response, [ChainedFuture] that of a response derived from others, and
 ///   [ReadOnlyFuture] that of an event that may never occur.
 ///

@@ -3,6 +3,7 @@ package dev.cetera.client.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.endpoint.EndpointAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,7 @@ package dev.cetera.client.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.endpoint.TlsContexts;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.Objects;

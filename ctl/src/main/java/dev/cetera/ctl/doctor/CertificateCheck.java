@@ -1,7 +1,7 @@
 package dev.cetera.ctl.doctor;
 
-import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.ctl.doctor.MemberDiscovery.Members;
+import dev.cetera.endpoint.EndpointAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -1,8 +1,8 @@
 package dev.cetera.ctl.rpc;
 
 import dev.cetera.client.transport.ConnectFailures;
-import dev.cetera.client.transport.EndpointAddress;
-import dev.cetera.client.transport.TlsContexts;
+import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.TlsContexts;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -3,7 +3,7 @@ package dev.cetera.ctl.rpc;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.endpoint.EndpointAddress;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -2,11 +2,11 @@ package dev.cetera.ctl.rpc;
 
 import dev.cetera.client.transport.CallFailure;
 import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.client.transport.StreamCall;
 import dev.cetera.client.transport.Transport;
 import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;

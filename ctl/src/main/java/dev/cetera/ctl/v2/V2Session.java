@@ -1,7 +1,5 @@
 package dev.cetera.ctl.v2;
 
-import dev.cetera.client.transport.SrvRecord;
-import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.line.V2CommandLine;
@@ -10,6 +8,8 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.PasswordPrompt;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.endpoint.SrvRecord;
+import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.golang.RawText;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.endpoint;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /// The parsed address of an endpoint. Immutable.
 ///
-/// @param text the address as the user wrote it, which is also its name in the result of [Transport#endpoints]
+/// @param text the address as the user wrote it, which is also the name of the endpoint
 /// @param secure whether the scheme requires TLS
 /// @param host a host name, an IP address without brackets, or the path of a Unix socket
 /// @param port the TCP port, or -1 for a Unix socket

@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.endpoint;
 
 import dev.cetera.x509.CertificateVerifier;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.endpoint;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
