@@ -28,12 +28,12 @@ class ImportsTest {
             ctl.migrate ctl.session ctl.doctor
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl
-            config logs metrics tls token loop memory discovery
+            config logs metrics tls token loop memory
             node node.spi node.release node.bootstrap node.snapshot node.raft node.apply node.lease node.task
             node.engine
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
-            net http http.ops http.json http.v2 http2 listener
+            net http http.ops http.json http.v2 http2 listener discovery
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
             training embed

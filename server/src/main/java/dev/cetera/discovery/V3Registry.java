@@ -1,83 +1,51 @@
 package dev.cetera.discovery;
 
-import dev.cetera.client.Client;
-import dev.cetera.client.ClientConfig;
-import dev.cetera.client.CompactedException;
-import dev.cetera.client.EtcdException;
-import dev.cetera.client.GetOption;
-import dev.cetera.client.KeyRange;
-import dev.cetera.client.Tls;
-import dev.cetera.client.WatchOption;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.config.MemberSetting;
-import dev.cetera.config.Setting;
 import dev.cetera.config.Settings;
+import dev.cetera.rpc.MetadataKeys;
+import io.grpc.Channel;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Optional;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /// The service behind `--discovery-endpoints`: the keys below `/_etcd/registry/TOKEN` of any v3 cluster. Confined to
 /// one thread.
 final class V3Registry implements Registry {
-    private final ClientConfig config;
+    private final V3Connection service;
     private final String prefix;
-    private final String membersPrefix;
-    /// Connected on first use, because authentication needs the service and may have to be retried.
-    private @Nullable Client client;
+
+    /// The range of the registrations. It ends at `members0`, because `0` is the byte after `/`.
+    private final ByteString membersStart;
+
+    private final ByteString membersEnd;
 
     V3Registry(Settings settings) throws IOException {
         prefix = ("/_etcd/registry/" + settings.get(MemberSetting.DISCOVERY_TOKEN) + "/").replaceAll("/+", "/");
-        membersPrefix = prefix + "members/";
-        try {
-            config = clientConfig(settings);
-        } catch (IllegalArgumentException invalid) {
-            throw new IOException(invalid.getMessage(), invalid);
-        }
+        membersStart = key("members/");
+        membersEnd = key("members0");
+        service = new V3Connection(settings);
     }
 
-    private static ClientConfig clientConfig(Settings settings) throws IOException {
-        var builder = Client.builder()
-                .endpoints(settings.get(MemberSetting.DISCOVERY_ENDPOINTS))
-                .dialTimeout(duration(settings, MemberSetting.DISCOVERY_DIAL_TIMEOUT))
-                .timeout(duration(settings, MemberSetting.DISCOVERY_REQUEST_TIMEOUT))
-                .keepAlive(
-                        duration(settings, MemberSetting.DISCOVERY_KEEPALIVE_TIME),
-                        duration(settings, MemberSetting.DISCOVERY_KEEPALIVE_TIMEOUT))
-                .maxReceiveBytes(MAX_RESPONSE_BYTES);
-        var user = settings.get(MemberSetting.DISCOVERY_USER);
-        if (!user.isEmpty()) {
-            builder.login(user, settings.get(MemberSetting.DISCOVERY_PASSWORD));
-        }
-        tls(settings).ifPresent(builder::tls);
-        return builder.config();
-    }
-
-    private static Duration duration(Settings settings, Setting<Duration> flag) {
-        return Duration.ofNanos(settings.positiveNanos(flag));
-    }
-
-    private static Optional<Tls> tls(Settings settings) throws IOException {
-        var certificate = settings.get(MemberSetting.DISCOVERY_CERT);
-        var key = settings.get(MemberSetting.DISCOVERY_KEY);
-        var authorities = settings.get(MemberSetting.DISCOVERY_CACERT);
-        if (certificate.isEmpty() != key.isEmpty()) {
-            throw new IOException("--discovery-cert and --discovery-key must be set together");
-        }
-        var tls = Tls.system();
-        tls = certificate.isEmpty() ? tls : tls.withCertificate(Path.of(certificate), Path.of(key));
-        tls = authorities.isEmpty() ? tls : tls.withAuthorities(Path.of(authorities));
-        tls = settings.get(MemberSetting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY) ? tls.withoutVerification() : tls;
-        return tls.equals(Tls.system()) && settings.get(MemberSetting.DISCOVERY_INSECURE_TRANSPORT)
-                ? Optional.empty()
-                : Optional.of(tls.exceptForHttp());
+    private ByteString key(String name) {
+        return ByteString.copyFromUtf8(prefix + name);
     }
 
     @Override
     public String address() {
-        return String.join(",", config.endpoints());
+        return String.join(",", service.endpoints());
     }
 
     @Override
@@ -87,66 +55,90 @@ final class V3Registry implements Registry {
 
     @Override
     public String size() throws IOException, InterruptedException {
-        return call(service -> service.kv().get(prefix + "_config/size"))
-                .first()
-                .orElseThrow(() -> new IOException("discovery: size key not found"))
-                .value()
-                .string();
+        var response = range(RangeRequest.newBuilder().setKey(key("_config/size")));
+        if (response.getKvsCount() == 0) {
+            throw new IOException("discovery: size key not found");
+        }
+        return response.getKvs(0).getValue().toStringUtf8();
     }
 
     @Override
     public Listing list() throws IOException, InterruptedException {
-        var byCreation =
-                GetOption.DEFAULTS.withSort(GetOption.SortTarget.CREATE_REVISION, GetOption.SortOrder.ASCENDING);
-        var response = call(service -> service.kv().get(KeyRange.prefix(membersPrefix), byCreation));
-        var registrations = response.kvs().stream()
+        var response = range(RangeRequest.newBuilder()
+                .setKey(membersStart)
+                .setRangeEnd(membersEnd)
+                .setSortTarget(RangeRequest.SortTarget.CREATE)
+                .setSortOrder(RangeRequest.SortOrder.ASCEND));
+        var registrations = response.getKvsList().stream()
                 .map(kv -> new Registration(
-                        kv.key().string().substring(membersPrefix.length()),
-                        kv.value().string().strip()))
+                        kv.getKey().substring(membersStart.size()).toStringUtf8(),
+                        kv.getValue().toStringUtf8().strip()))
                 .filter(registration -> registration.urls().contains("="))
                 .toList();
-        return new Listing(registrations, response.header().revision());
+        return new Listing(registrations, response.getHeader().getRevision());
+    }
+
+    private RangeResponse range(RangeRequest.Builder request) throws IOException, InterruptedException {
+        return service.call((channel, deadline) ->
+                KVGrpc.newBlockingStub(channel).withDeadline(deadline).range(request.build()));
     }
 
     @Override
     public void register(Registration registration) throws IOException, InterruptedException {
-        var _ = call(service -> service.kv().put(membersPrefix + registration.id(), registration.urls()));
+        var request = PutRequest.newBuilder()
+                .setKey(key("members/" + registration.id()))
+                .setValue(ByteString.copyFromUtf8(registration.urls()))
+                .build();
+        var _ = service.call((channel, deadline) ->
+                KVGrpc.newBlockingStub(channel).withDeadline(deadline).put(request));
     }
 
     @Override
     public void awaitChange(long revision) throws IOException, InterruptedException {
-        var option = WatchOption.DEFAULTS.withStartRevision(revision + 1);
-        var _ = call(service -> {
-            try (var watch = service.watch().begin(KeyRange.prefix(membersPrefix), option)) {
-                return watch.poll(WATCH_TIMEOUT).isPresent();
-            } catch (CompactedException _) {
-                return true;
-            }
-        });
+        var create = WatchCreateRequest.newBuilder()
+                .setKey(membersStart)
+                .setRangeEnd(membersEnd)
+                .setStartRevision(revision + 1);
+        var request = WatchRequest.newBuilder().setCreateRequest(create).build();
+        var _ = service.call((channel, _) -> watch(channel, request));
     }
 
-    private <T> T call(Function<Client, T> request) throws IOException, InterruptedException {
+    /// Returns true at the first event or if the start revision is compacted, and false after the watch timeout.
+    private static boolean watch(Channel channel, WatchRequest request) throws InterruptedException {
+        // A member without a leader would see no change, so it has to end the stream.
+        var headers = new Metadata();
+        headers.put(MetadataKeys.HAS_LEADER, "true");
+        var stream = WatchGrpc.newBlockingV2Stub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .watch();
+        var deadline = Deadline.after(WATCH_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         try {
-            if (client == null) {
-                client = Client.connect(config);
+            var _ = stream.write(request, WATCH_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+            while (true) {
+                var response = stream.read(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+                if (response == null) {
+                    throw Status.UNAVAILABLE.withDescription("the watch ended").asRuntimeException();
+                }
+                if (response.getEventsCount() > 0 || response.getCompactRevision() > 0) {
+                    return true;
+                }
+                if (response.getCanceled()) {
+                    // The reason is the text of a Go error: "rpc error: code = ... desc = TEXT".
+                    var reason = response.getCancelReason().replaceFirst("^rpc error: code = \\w+ desc = ", "");
+                    throw Status.FAILED_PRECONDITION.withDescription(reason).asRuntimeException();
+                }
             }
-            return request.apply(client);
-        } catch (EtcdException failed) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-            var cause = failed.getCause();
-            var reason = failed.text() + (cause == null ? "" : ": " + cause.getMessage());
-            throw failed.mayPass() ? new UnavailableException(reason) : new IOException(reason, failed);
-        } catch (IllegalArgumentException | UncheckedIOException invalid) {
-            throw new IOException(invalid.getMessage(), invalid);
+        } catch (TimeoutException _) {
+            return false;
+        } catch (StatusException failed) {
+            throw failed.getStatus().asRuntimeException();
+        } finally {
+            stream.cancel("discovery no longer waits", null);
         }
     }
 
     @Override
     public void close() {
-        if (client != null) {
-            client.close();
-        }
+        service.close();
     }
 }

@@ -15,9 +15,6 @@ import java.util.List;
 final class DiscoveryStep {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// The client is an optional dependency, because most embedded members do not need its second copy of Netty.
-    private static final String CLIENT_CLASS = "dev/cetera/client/Client.class";
-
     private DiscoveryStep() {}
 
     /// Returns the configuration with the discovered initial cluster. A member that has a WAL skips discovery.
@@ -31,11 +28,6 @@ final class DiscoveryStep {
             LOG.warning("discovery token ignored since a cluster has already been initialized");
             // As in etcd, peers' certificates are checked against their hosts from now on.
             return config.toBuilder().set("discovery-srv", "").build();
-        }
-        if (config.settings().get(MemberSetting.DISCOVERY).isEmpty()
-                && DiscoveryStep.class.getClassLoader().getResource(CLIENT_CLASS) == null) {
-            throw new IOException(
-                    "--discovery-srv and --discovery-endpoints need dev.cetera:cetera-client on the class path");
         }
         if (Discovery.usesService(config)) {
             checkCanStart(config);
