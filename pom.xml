@@ -19,7 +19,8 @@
   </licenses>
 
   <!-- Dependency direction (docs/architecture.md): api, compat and raft are leaves; storage -> raft; state -> storage, api, compat;
-       server -> state; client -> api; console -> client; ctl -> console, state; junit -> client, and the jars of server;
+       server -> state; client -> api; console -> client; ctl -> console, state; proxy -> server, client; launcher -> proxy;
+       junit -> client, and the jars of launcher;
        spring-boot-starter -> client; testkit knows nothing of Cetera; lab -> everything. A reversed arrow is a cycle and fails here. -->
   <modules>
     <module>testkit</module>
@@ -32,6 +33,8 @@
     <module>console</module>
     <module>ctl</module>
     <module>server</module>
+    <module>proxy</module>
+    <module>launcher</module>
     <module>junit</module>
     <module>spring-boot-starter</module>
     <module>lab</module>

@@ -62,7 +62,7 @@ jvm_options() {
   # Keeps machine code out of the AOT cache. It is generated for the CPU of the training run, and can crash on another model.
   tune -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching
   case $1 in
-    server)
+    launcher)
       jvm+=(
         # A small server machine would silently get the serial collector, whose full collections stop a member for seconds.
         -XX:+UseG1GC
@@ -213,13 +213,13 @@ add_cache() {
   jvm+=("-XX:AOTCache=$2" -Xlog:aot*=off,cds*=off)
   # Bytes that have turned on the disk would be code that runs, or a member that crashes at each start: it looks at their
   # checksums first, which takes it a tenth of a second, and goes on without a cache. A command would need half as long again.
-  [ "$1" != server ] || jvm+=(-XX:+VerifySharedSpaces)
+  [ "$1" != launcher ] || jvm+=(-XX:+VerifySharedSpaces)
 }
 
 # Makes the caches of the programs as they are built now. For the tests, which start them as users do, but must not build.
 rehearse_all() {
   local module jvm
-  for module in server ctl; do
+  for module in launcher ctl; do
     jvm_options "$module"
     use_cache "$module"
   done
@@ -243,17 +243,17 @@ rehearse_unless_done() {
   trap - INT
 }
 
-rehearse_server() {
-  with_members cluster "-XX:AOTCacheOutput=$root/server/target/new.aot" exercise_server_at && keep_cache server
+rehearse_launcher() {
+  with_members cluster "-XX:AOTCacheOutput=$root/launcher/target/new.aot" exercise_server_at && keep_cache launcher
 }
 
 # Sends load to the members of `with_members` for some seconds. The JVM compiles by the resulting profiles from a start on.
 exercise_server_at() {
   local jvm class_path
   jvm_options ctl
-  class_path server
+  class_path launcher
   "$JAVA_HOME/bin/java" "${jvm[@]}" -Dio.netty.jfr.enabled=false -cp "$class_path" dev.cetera.training.TrainingLoad "$@" </dev/null \
-    >>"$root/server/target/rehearsal.log" 2>&1
+    >>"$root/launcher/target/rehearsal.log" 2>&1
 }
 
 rehearse_ctl() {
@@ -281,15 +281,15 @@ rehearse_ctl_at() {
 # Starts a member, and also a cluster if $1 is "cluster", in one JVM with option $2. Calls $3 with the directory of their
 # certificates and their addresses, then ends the JVM by closing its input. True if all went well.
 with_members() {
-  local jvm class_path pid addresses good=yes target=$root/server/target log=$root/server/target/rehearsal.log
+  local jvm class_path pid addresses good=yes target=$root/launcher/target log=$root/launcher/target/rehearsal.log
   # The training of ctl must not overwrite the log of the server's.
   [ "$1" = cluster ] || log=$root/ctl/target/rehearsal-member.log
-  jvm_options server
-  class_path server
+  jvm_options launcher
+  class_path launcher
   rm -rf "$target/rehearsal"
   mkdir "$target/rehearsal" || return 1
   mkfifo "$target/rehearsal/in" "$target/rehearsal/out" || return 1
-  "$JAVA_HOME/bin/java" "${jvm[@]}" "$2" -cp "$class_path" dev.cetera.embed.TrainingRun "$target/rehearsal" "$1" \
+  "$JAVA_HOME/bin/java" "${jvm[@]}" "$2" -cp "$class_path" dev.cetera.launcher.TrainingRun "$target/rehearsal" "$1" \
     <"$target/rehearsal/in" >"$target/rehearsal/out" 2>"$log" &
   pid=$!
   exec 7>"$target/rehearsal/in" 8<"$target/rehearsal/out"

@@ -125,7 +125,7 @@ build() {
 
 # Server and command line are always built together, or one would take the other's jars away.
 build_unless_done() {
-  local modules=(server ctl) module tests=-Dmaven.test.skip
+  local modules=(launcher ctl) module tests=-Dmaven.test.skip
   ! up_to_date "$1" || return 0
   # The lab runs fakes and benchmarks from the test sources of other modules.
   [ "$1" != lab ] || modules+=(lab) tests=-DskipTests

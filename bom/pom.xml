@@ -53,6 +53,16 @@
       </dependency>
       <dependency>
         <groupId>dev.cetera</groupId>
+        <artifactId>cetera-launcher</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cetera</groupId>
+        <artifactId>cetera-proxy</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cetera</groupId>
         <artifactId>cetera-raft</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -28,7 +28,7 @@
     <dependency>
       <!-- Orders the build. The server is copied into this jar, and applications do not depend on it. -->
       <groupId>dev.cetera</groupId>
-      <artifactId>cetera-server</artifactId>
+      <artifactId>cetera-launcher</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
@@ -88,13 +88,13 @@
               <outputDirectory>${project.build.outputDirectory}/META-INF/cetera/server</outputDirectory>
               <resources>
                 <resource>
-                  <directory>../server/target</directory>
+                  <directory>../launcher/target</directory>
                   <includes>
-                    <include>cetera-server.jar</include>
+                    <include>cetera-launcher.jar</include>
                   </includes>
                 </resource>
                 <resource>
-                  <directory>../server/target/lib</directory>
+                  <directory>../launcher/target/lib</directory>
                 </resource>
               </resources>
             </configuration>

@@ -25,6 +25,16 @@
     </dependency>
     <dependency>
       <groupId>dev.cetera</groupId>
+      <artifactId>cetera-proxy</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-launcher</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
       <artifactId>cetera-storage</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

@@ -18,7 +18,7 @@ assemble_tree() {
   install -m 644 "$root/bin/jvm.sh" "$root/packaging/installed.sh" "$tree/lib"
   install -m 644 "$root/LICENSE" "$root/cetera.conf.yml" "$tree"
   step "repacking the jars"
-  add_jars server
+  add_jars launcher
   add_jars ctl
   step "linking the runtime"
   link_runtime
@@ -113,7 +113,7 @@ add_caches() {
   echo "${inputs%% *}" >"$tree/lib/aot-inputs.sha256"
   if [ "$(tar --extract --to-stdout --file="$archive" "$name/lib/aot-inputs.sha256" 2>/dev/null)" = "${inputs%% *}" ]; then
     step "taking the AOT caches from $archive"
-    tar --extract --no-same-owner --file="$archive" -C "$work" "$name"/lib/{server,ctl}.aot
+    tar --extract --no-same-owner --file="$archive" -C "$work" "$name"/lib/{launcher,ctl}.aot
   elif [ -n "$caches_from" ]; then
     die "bin/package: the AOT caches of $caches_from are for other sources, another commit time or another JDK"
   else
@@ -129,9 +129,9 @@ train_caches() {
   . "$tree/lib/installed.sh"
   local home=$tree root=$work/training JAVA_HOME=$tree/runtime
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-  mkdir -p "$root"/{server,ctl}/target
+  mkdir -p "$root"/{launcher,ctl}/target
   cd "$root" || exit
-  for module in server ctl; do
+  for module in launcher ctl; do
     "rehearse_$module" || die "$(tail -n 20 "$root"/*/target/rehearsal*.log)" "bin/package: the AOT training of $module failed"
     mv "$root/$module/target/cetera-$module.aot" "$tree/lib/$module.aot"
   done

@@ -3,8 +3,8 @@
 # Writes the CycloneDX SBOM of `tree`, and the licences of its libraries.
 
 write_sbom() {
-  local boms=("$work"/sources/{server,ctl}/target/bom.json)
-  quietly maven_on_copy -pl server,ctl -am org.cyclonedx:cyclonedx-maven-plugin:2.9.3:makeBom -DschemaVersion=1.6 \
+  local boms=("$work"/sources/{launcher,ctl}/target/bom.json)
+  quietly maven_on_copy -pl launcher,ctl -am org.cyclonedx:cyclonedx-maven-plugin:2.9.3:makeBom -DschemaVersion=1.6 \
     -DoutputFormat=json -DincludeProvidedScope=false -DincludeLicenseText=true -Dcyclonedx.skipNotDeployed=false
   (cd "$tree/lib/jars" && sha256sum -- *) >"$work/jars.sha256"
   jq --slurp --from-file "$root/packaging/sbom.jq" --rawfile sums "$work/jars.sha256" --arg version "$version" \

@@ -21,13 +21,6 @@
       <artifactId>cetera-state</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- For the gRPC proxy, SRV lookups and v3 discovery. An embedded member runs without it and its copy of Netty. -->
-    <dependency>
-      <groupId>dev.cetera</groupId>
-      <artifactId>cetera-client</artifactId>
-      <version>${project.version}</version>
-      <optional>true</optional>
-    </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
@@ -113,41 +106,7 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <!-- Removes the signatures from the launcher's copies of bcprov and bcpkix. The JVM would verify them at each start, and
-             keeps classes of signed jars out of the AOT cache. Only the JCE provider needs one, which Cetera does not use,
-             as it does not use that provider's multi-release classes or the tables of post-quantum algorithms. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
-        <executions>
-          <execution>
-            <phase>package</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <zip destfile="${project.build.directory}/bcprov-${bouncycastle.version}.jar" compress="false">
-                  <zipfileset src="${org.bouncycastle:bcprov-jdk18on:jar}" excludes="META-INF/**,**/pqc/**/*.properties"/>
-                </zip>
-                <copy file="${project.build.directory}/bcprov-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
-                      tofile="${project.build.directory}/lib/bcprov-jdk18on-${bouncycastle.version}.jar"/>
-                <zip destfile="${project.build.directory}/bcpkix-${bouncycastle.version}.jar" compress="false">
-                  <zipfileset src="${org.bouncycastle:bcpkix-jdk18on:jar}" excludes="META-INF/**"/>
-                </zip>
-                <copy file="${project.build.directory}/bcpkix-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
-                      tofile="${project.build.directory}/lib/bcpkix-jdk18on-${bouncycastle.version}.jar"/>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- The lab signs its certificates with the tests' authority. -->
+        <!-- The tests of other modules use the test CA, the fake node and the running member. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

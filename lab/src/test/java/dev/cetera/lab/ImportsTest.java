@@ -36,7 +36,7 @@ class ImportsTest {
             net http http.ops http.json http.v2 http2 listener discovery
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
-            training embed
+            embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz
             lab.stats lab.load lab.compare lab.micro lab.mutation lab.upgrade lab.differential lab
             """.strip().split("\\s+", -1));
@@ -56,7 +56,7 @@ class ImportsTest {
             // These are clients of the member's own services.
             "http\\.json|rpc\\.concurrency|training", "node.*|rpc\\..*",
             // Proxies have no member.
-            "proxy\\..*", "node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
+            "proxy\\..*", "embed|node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
             "config|logs", "(?!golang|version).*",
             "loop|memory|tls|metrics", "(?!x509|golang|version|heap|config|logs).*");

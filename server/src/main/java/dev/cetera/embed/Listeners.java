@@ -33,10 +33,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Derives a member's listen addresses and their TLS settings from its configuration, and reports inconsistent settings
-/// with etcd's messages.
+/// with etcd's messages. The v2 proxy uses it too. Not part of the embedding API.
 ///
 /// Confined to the thread that starts the member.
-final class Listeners {
+public final class Listeners {
     private static final Log LOG = Log.of("embed");
 
     private final Config config;
@@ -51,7 +51,7 @@ final class Listeners {
     /// Resolves the TLS settings for peers and clients.
     ///
     /// @throws IOException if the certificates or other TLS settings are unusable
-    Listeners(Config config, EventLoops eventLoops, BooleanSupplier trustedCaRequiresCerts) throws IOException {
+    public Listeners(Config config, EventLoops eventLoops, BooleanSupplier trustedCaRequiresCerts) throws IOException {
         this.trustedCaRequiresCerts = trustedCaRequiresCerts;
         this.config = config;
         this.eventLoops = eventLoops;
@@ -107,7 +107,7 @@ final class Listeners {
     }
 
     /// Returns the TLS configuration for dialing peers.
-    ClientTls dialing() throws IOException {
+    public ClientTls dialing() throws IOException {
         return ClientTls.open(
                 TlsSettings.outgoing(config, TlsSide.PEER, peers),
                 policy,
@@ -117,7 +117,7 @@ final class Listeners {
 
     /// Returns the TLS configuration for dialing client URLs: the client settings if there are any, otherwise the
     /// peer settings.
-    ClientTls dialingClientUrls() throws IOException {
+    public ClientTls dialingClientUrls() throws IOException {
         boolean configured = !clients.isEmpty()
                 || !clients.trust().isEmpty()
                 || !clients.authority().isEmpty();
@@ -158,7 +158,7 @@ final class Listeners {
 
     /// Returns each client address once, even if it is listed both with and without TLS. Those of [#httpUrls] come
     /// last.
-    List<MuxListener.Address> clients() throws IOException {
+    public List<MuxListener.Address> clients() throws IOException {
         var urls = config.addresses().listenClient();
         for (var url : httpUrls()) {
             boolean isAnyPort = !url.isSocketFile() && url.port().equals("0");

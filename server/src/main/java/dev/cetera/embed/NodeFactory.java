@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// Opens or bootstraps a member and starts it. The ports are already bound at that point and hold incoming connections.
+/// Not part of the embedding API.
 @FunctionalInterface
-interface NodeFactory {
+public interface NodeFactory {
     /// A member's peer transport and client, and the release that it presents to its peers.
     ///
     /// @param acceptClients makes the client ports accept connections and hold them until the member serves

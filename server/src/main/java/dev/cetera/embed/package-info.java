@@ -1,8 +1,8 @@
 /// Assembles a complete member: storage, raft, peer transport, listeners and metrics.
 ///
-/// Start at [Cetera], the public API for applications that embed a member, or at [Main], the server program. This is
-/// the only package that wires all the others. Signal handling and logging setup affect the whole process, so [Cetera]
-/// leaves them to its caller.
+/// Start at [Cetera], the public API for applications that embed a member; the launcher uses [Standalone]. This is
+/// the only package that wires all the others. Signal handling and logging setup affect the whole process, so they
+/// are left to the caller.
 @NullMarked
 package dev.cetera.embed;
 

@@ -40,6 +40,8 @@ class ExamplesInteropTest {
             "console",
             "ctl",
             "junit",
+            "launcher",
+            "proxy",
             "raft",
             "server",
             "spring-boot-starter",

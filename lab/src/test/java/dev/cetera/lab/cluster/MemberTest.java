@@ -37,7 +37,7 @@ class MemberTest {
         try (var member = Member.in(directory, "m1")) {
             member.start(Program.underLoad());
             assertThat(Files.readString(Path.of("/proc/" + member.pid() + "/maps")))
-                    .contains("cetera-server.aot");
+                    .contains("cetera-launcher.aot");
         }
         assertThat(Program.repository().resolve("ctl/target/cetera-ctl.aot")).exists();
     }

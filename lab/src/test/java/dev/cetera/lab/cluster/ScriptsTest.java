@@ -26,20 +26,20 @@ class ScriptsTest {
         for (var script : new String[] {"bin/lib.sh", "bin/jvm.sh", "bin/install.sh"}) {
             Files.copy(Program.repository().resolve(script), root.resolve(script));
         }
-        for (var file : new String[] {"pom.xml", "server/pom.xml", "server/src/main/A.java", "server/target/.built"}) {
+        for (var file : new String[] {"pom.xml", "launcher/pom.xml", "launcher/src/main/A.java", "launcher/target/.built"}) {
             Files.createDirectories(root.resolve(file).getParent());
             Files.createFile(root.resolve(file));
         }
-        for (var old : new String[] {"pom.xml", "server/pom.xml", "server/src/main", "server/src/main/A.java"}) {
+        for (var old : new String[] {"pom.xml", "launcher/pom.xml", "launcher/src/main", "launcher/src/main/A.java"}) {
             Files.setLastModifiedTime(root.resolve(old), FileTime.from(BUILT.minusSeconds(1)));
         }
-        Files.setLastModifiedTime(root.resolve("server/target/.built"), FileTime.from(BUILT));
+        Files.setLastModifiedTime(root.resolve("launcher/target/.built"), FileTime.from(BUILT));
     }
 
     @Test
     void aChangedSourceIsNoticedFromWhereverTheScriptIsCalled() throws Exception {
         assertThat(isUpToDate("/")).isTrue();
-        Files.setLastModifiedTime(root.resolve("server/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
+        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
         assertThat(isUpToDate("/")).isFalse();
         assertThat(isUpToDate(root.toString())).isFalse();
     }
@@ -49,42 +49,42 @@ class ScriptsTest {
         // Like a JVM, the rehearsal ends with a code of its own, and not by the signal.
         assertThat(run("""
                 cache_for=x
-                rehearse_server() { bash -c 'trap "exit 130" INT; kill -INT 0; sleep 1'; }
-                rehearse_unless_done server
+                rehearse_launcher() { bash -c 'trap "exit 130" INT; kill -INT 0; sleep 1'; }
+                rehearse_unless_done launcher
                 echo carried out
                 """)).doesNotContain("carried out").endsWith("exit 130");
-        assertThat(root.resolve("server/target/cetera-server.rehearsed")).doesNotExist();
+        assertThat(root.resolve("launcher/target/cetera-launcher.rehearsed")).doesNotExist();
     }
 
     @Test
     void whereNothingCanBeNotedOfARehearsalTheProgramStarts() throws Exception {
         assertThat(run("""
                 cache_for=x
-                rehearse_server() { false; }
+                rehearse_launcher() { false; }
                 printf() { return 1; }
-                rehearse_unless_done server
+                rehearse_unless_done launcher
                 """)).endsWith("exit 0");
     }
 
     @Test
     void aServiceThatIsStartedAgainTakesTheLastBuild() throws Exception {
-        Files.setLastModifiedTime(root.resolve("server/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
+        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
         assertThat(run("""
                 maven() { false; }
                 export NOTIFY_SOCKET=/x
-                build server
+                build launcher
                 """)).endsWith("exit 0");
     }
 
     @Test
     void whoCannotBuildTakesTheLastBuild() throws Exception {
-        Files.setLastModifiedTime(root.resolve("server/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
+        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
         // Without its privileges root may not write there either.
         assertThat(run("""
-                chmod a-w server/target
+                chmod a-w launcher/target
                 lesser=
                 [ "$(id -u)" != 0 ] || lesser='setpriv --bounding-set=-all'
-                $lesser bash -c 'set -eu; . bin/lib.sh; maven() { false; }; build server'
+                $lesser bash -c 'set -eu; . bin/lib.sh; maven() { false; }; build launcher'
                 """)).endsWith("exit 0");
     }
 
@@ -138,7 +138,7 @@ class ScriptsTest {
     }
 
     private boolean isUpToDate(String folder) throws IOException, InterruptedException {
-        return run(folder, "up_to_date server").equals("exit 0");
+        return run(folder, "up_to_date launcher").equals("exit 0");
     }
 
     @Test
@@ -146,7 +146,7 @@ class ScriptsTest {
         Files.copy(Program.repository().resolve("bin/cetera"), root.resolve("bin/cetera"));
         assertThat(run("""
                 mkdir -p jdk/bin
-                touch jdk/bin/javac server/target/cetera-server.jar
+                touch jdk/bin/javac launcher/target/cetera-launcher.jar
                 echo 'echo "$LC_ALL"' >jdk/bin/java
                 chmod +x jdk/bin/*
                 echo 'JAVA_VERSION="99"' >jdk/release
@@ -161,7 +161,7 @@ class ScriptsTest {
         }
         assertThat(run("""
                 mkdir -p jdk/bin {ctl,lab}/target
-                for m in server ctl lab; do touch $m/target/cetera-$m.jar; done
+                for m in launcher ctl lab; do touch $m/target/cetera-$m.jar; done
                 echo 'echo "$@"' | tee jdk/bin/javac >jdk/bin/java
                 chmod +x jdk/bin/*
                 echo 'JAVA_VERSION="%d"' >jdk/release
@@ -220,8 +220,8 @@ class ScriptsTest {
                 unset CETERA_BUILD NOTIFY_SOCKET
                 for gc in Z Serial; do
                   CETERA_JAVA_OPTS= JAVA_TOOL_OPTIONS=-XX:+Use${gc}GC bash -c '. bin/lib.sh
-                    rehearse_server() { echo "trained with [$(printenv JAVA_TOOL_OPTIONS)]"; }
-                    jvm_options server; use_cache server; echo "then $(printenv JAVA_TOOL_OPTIONS)"'
+                    rehearse_launcher() { echo "trained with [$(printenv JAVA_TOOL_OPTIONS)]"; }
+                    jvm_options launcher; use_cache launcher; echo "then $(printenv JAVA_TOOL_OPTIONS)"'
                 done
                 """);
         assertThat(output).containsOnlyOnce("trained with").contains("trained with []", "then -XX:+UseZGC");

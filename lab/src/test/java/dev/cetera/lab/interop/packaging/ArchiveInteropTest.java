@@ -69,14 +69,14 @@ class ArchiveInteropTest {
         member.terminate();
 
         assertThat(asNobody("grep -h 'dev.cetera.*Main ' server.log ctl.log"))
-                .contains("dev.cetera.embed.Main source: shared objects file")
+                .contains("dev.cetera.launcher.Main source: shared objects file")
                 .contains("dev.cetera.ctl.Main source: shared objects file");
     }
 
     /// Machine code in a cache is specific to the CPU that trained it. The JVM is asked without the launcher, whose
     /// options would make it skip such code.
     @ParameterizedTest
-    @CsvSource({"server, -XX:+UseCompactObjectHeaders", "ctl, -XX:+UseSerialGC"})
+    @CsvSource({"launcher, -XX:+UseCompactObjectHeaders", "ctl, -XX:+UseSerialGC"})
     void theCachesHoldNoMachineCode(String module, String option) throws Exception {
         assertThat(sandbox.run("""
                 home=$1

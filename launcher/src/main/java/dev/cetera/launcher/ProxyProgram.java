@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;

@@ -1,5 +1,8 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
+import dev.cetera.embed.Cetera;
+import dev.cetera.embed.MemberBuilder;
+import dev.cetera.embed.Standalone;
 import dev.cetera.tls.ServerNames;
 import dev.cetera.training.TrainingCertificates;
 import java.io.IOException;
@@ -57,7 +60,7 @@ final class TrainingRun {
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=default=" + peer);
         Thread.ofPlatform().name("member").start(() -> {
-            new Main(DiskMember::start).run(flags, Map.of());
+            new Main(Standalone::openMember).run(flags, Map.of());
             Runtime.getRuntime().halt(EXIT_FAILED); // the member exited unexpectedly
         });
         var trainingRun = new TrainingRun(ports.get(0));

@@ -1,10 +1,12 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.discovery.Discovery;
+import dev.cetera.embed.Listeners;
+import dev.cetera.embed.Standalone;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
 import dev.cetera.proxy.v2.ClusterFile;
@@ -44,12 +46,12 @@ final class V2ProxyStep {
         return !settings.get(MemberSetting.DISCOVERY).isEmpty()
                 && settings.get(MemberSetting.DISCOVERY_FALLBACK).equals("proxy")
                 && (settings.isSet(MemberSetting.DISCOVERY_FALLBACK)
-                        || Feature.V2_PROXY_FALLBACK.in(DiskMember.estimateRelease(config)));
+                        || Feature.V2_PROXY_FALLBACK.in(Standalone.estimateRelease(config)));
     }
 
     /// Starts the proxy. Blocks while a discovery service waits for the initial members.
     static HttpProxy start(Config config, EventLoops eventLoops) throws IOException {
-        var release = DiskMember.estimateRelease(config);
+        var release = Standalone.estimateRelease(config);
         var listeners = new Listeners(config, eventLoops, () -> Feature.TRUSTED_CA_REQUIRES_CERTS.in(release));
         var tls = new HttpProxy.Outgoing(listeners.dialing(), listeners.dialingClientUrls());
         var addresses = listeners.clients();

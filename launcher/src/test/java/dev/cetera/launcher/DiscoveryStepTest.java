@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,6 +8,9 @@ import dev.cetera.client.KeyRange;
 import dev.cetera.client.Tls;
 import dev.cetera.config.Config;
 import dev.cetera.discovery.ClusterFullException;
+import dev.cetera.embed.Cetera;
+import dev.cetera.embed.RunningMember;
+import dev.cetera.embed.Standalone;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.DnsServer;
 import dev.cetera.tls.TestAuthority;
@@ -188,7 +191,7 @@ class DiscoveryStepTest {
                             "--discovery-password=secret"));
 
             assertFails(config.toBuilder().set("discovery-password", "wrong").build(), "authentication failed");
-            assertThat(DiscoveryStep.run(config).bootstrap())
+            assertThat(Standalone.discover(config).bootstrap())
                     .isEqualTo(new Config.Bootstrap("a=http://127.0.0.1:0", "t"));
         }
     }

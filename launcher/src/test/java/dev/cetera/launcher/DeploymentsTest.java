@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;

@@ -1,8 +1,9 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Config;
 import dev.cetera.config.LogOptions;
+import dev.cetera.embed.NodeFactory;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.LogOutput;

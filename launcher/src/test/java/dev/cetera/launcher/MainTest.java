@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,9 @@ import dev.cetera.cluster.Membership;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
+import dev.cetera.embed.Cetera;
+import dev.cetera.embed.NodeFactory;
+import dev.cetera.embed.Standalone;
 import dev.cetera.logs.LogLines;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.FakeNode;
@@ -280,7 +283,7 @@ final class MainTest {
         args[2] = "--listen-client-urls=http://0.0.0.0:0,http://127.0.0.1:0";
         var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
         try (var log = new LogLines("embed");
-                var cetera = Cetera.start(config, new Fake(), _ -> {}, _ -> {})) {
+                var cetera = Standalone.start(config, new Fake(), _ -> {}, _ -> {})) {
             cetera.awaitServing(10_000);
             var bound = cetera.clientAddresses();
             assertThat(log.lines)
@@ -299,7 +302,7 @@ final class MainTest {
         var args = arguments();
         args[6] = "--listen-metrics-urls=http://" + QUIET + ":" + port;
         var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
-        try (var _ = Cetera.start(config, fake, _ -> {}, _ -> {});
+        try (var _ = Standalone.start(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             var metrics = http.send(page(port, "/metrics"), BodyHandlers.ofString());
             assertThat(metrics.body()).contains("etcd_server_has_leader 0\n");
@@ -325,7 +328,7 @@ final class MainTest {
     void whatWaitsForAMemberToServeDoesNotHoldItUp() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = Cetera.start(config, fake, _ -> {}, _ -> {})) {
+        try (var cetera = Standalone.start(config, fake, _ -> {}, _ -> {})) {
             var told = cetera.serving().thenApply(_ -> Thread.currentThread());
             fake.ready.complete(null);
             assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
@@ -340,7 +343,7 @@ final class MainTest {
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
         var answers = new ArrayList<Integer>();
         try (var http = HttpClient.newHttpClient();
-                var cetera = Cetera.start(config, fake, _ -> {}, _ -> {})) {
+                var cetera = Standalone.start(config, fake, _ -> {}, _ -> {})) {
             cetera.awaitServing(10_000);
             var port = cetera.clientAddresses().getFirst().getPort();
             var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics"))
@@ -357,7 +360,7 @@ final class MainTest {
     @Test
     void aMemberThatIsClosedInAHurryClosesItsPortsAllTheSame() throws Exception {
         var before = InternalChannelz.instance().getServers(0, 1000).servers;
-        var cetera = Cetera.start(Config.ofFlags(arguments()), new Fake(), _ -> {}, _ -> {});
+        var cetera = Standalone.start(Config.ofFlags(arguments()), new Fake(), _ -> {}, _ -> {});
         Thread.currentThread().interrupt();
         cetera.close();
         assertThat(Thread.interrupted()).isTrue();
@@ -375,7 +378,7 @@ final class MainTest {
             throw new NoSuchMethodError("not in this gRPC");
         };
         var config = Config.ofFlags(arguments());
-        assertThatThrownBy(() -> Cetera.start(config, fake, _ -> {}, _ -> {})).isInstanceOf(NoSuchMethodError.class);
+        assertThatThrownBy(() -> Standalone.start(config, fake, _ -> {}, _ -> {})).isInstanceOf(NoSuchMethodError.class);
         assertThat(fake.closed).isTrue();
     }
 
@@ -389,7 +392,7 @@ final class MainTest {
         };
         var told = new CompletableFuture<Thread>();
         try (var cetera =
-                Cetera.start(Config.ofFlags(arguments()), dying, _ -> {}, _ -> told.complete(Thread.currentThread()))) {
+                Standalone.start(Config.ofFlags(arguments()), dying, _ -> {}, _ -> told.complete(Thread.currentThread()))) {
             assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
             assertThat(cetera.serving())
                     .failsWithin(10, TimeUnit.SECONDS)
@@ -401,7 +404,7 @@ final class MainTest {
     @Test
     void whoWaitsForAMemberToServeIsToldThatItWasClosed() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
-        var cetera = Cetera.start(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
+        var cetera = Standalone.start(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
         cetera.close();
         assertThat(cetera.serving())
                 .failsWithin(10, TimeUnit.SECONDS)
@@ -419,7 +422,7 @@ final class MainTest {
             closing.complete(null);
             goOn.join();
         };
-        var cetera = Cetera.start(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
+        var cetera = Standalone.start(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
         var first = Thread.ofPlatform().start(cetera::close);
         closing.get(10, TimeUnit.SECONDS);
         var closed = new CompletableFuture<Boolean>();
@@ -444,7 +447,7 @@ final class MainTest {
     void anEmbeddedMemberServesAndCloses() throws Exception {
         var fake = new Fake();
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = Cetera.start(config, fake, _ -> {}, _ -> {});
+        try (var cetera = Standalone.start(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             cetera.awaitServing(10_000);
             var uri = URI.create(
@@ -472,11 +475,11 @@ final class MainTest {
         int port = freePort();
         var config = withClientUrls(
                 "http://" + QUIET + ":" + port, "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
-        try (var cetera = Cetera.start(config, fake, _ -> {}, _ -> {});
+        try (var cetera = Standalone.start(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
             assertThatThrownBy(() -> new Socket(QUIET, port).close()).isInstanceOf(ConnectException.class);
-            assertThatThrownBy(() -> Cetera.start(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
+            assertThatThrownBy(() -> Standalone.start(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
                     .hasMessage("listen tcp " + QUIET + ":" + port + ": bind: address already in use");
             fake.ready.complete(null);
             cetera.awaitServing(10_000);
@@ -489,7 +492,7 @@ final class MainTest {
     @Test
     void theOnlyMemberOfANewClusterAcceptsConnectionsBeforeItServes() throws Exception {
         int port = freePort();
-        try (var _ = Cetera.start(
+        try (var _ = Standalone.start(
                         withClientUrls("http://" + QUIET + ":" + port),
                         new Fake(new CompletableFuture<>()),
                         _ -> {},
@@ -503,7 +506,7 @@ final class MainTest {
     void aMemberThatIsClosedBeforeItServesReleasesItsClientPort() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         int port = freePort();
-        Cetera.start(withClientUrls("http://" + QUIET + ":" + port), fake, _ -> {}, _ -> {})
+        Standalone.start(withClientUrls("http://" + QUIET + ":" + port), fake, _ -> {}, _ -> {})
                 .close();
         fake.ready.complete(null);
         try (var socket = new ServerSocket(port, 1, InetAddress.ofLiteral(QUIET))) {

@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,6 +9,8 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.Config;
+import dev.cetera.embed.RunningMember;
+import dev.cetera.embed.Standalone;
 import dev.cetera.net.EventLoops;
 import dev.cetera.testkit.DnsServer;
 import dev.cetera.tls.AllowedNames;
@@ -204,7 +206,7 @@ class ProxyProgramTest {
             var target = endpoint.replace("PORT", port)
                     .replace("MEMBER", "127.0.0.1:" + member.address().getPort());
             var args = List.of(name, "start", "--listen-addr=" + host + ":" + port, "--endpoints=" + target);
-            assertThat(new Main(DiskMember::start, stream, stream).run(args, Map.of()))
+            assertThat(new Main(Standalone::openMember, stream, stream).run(args, Map.of()))
                     .isOne();
         } finally {
             LogManager.getLogManager().readConfiguration();

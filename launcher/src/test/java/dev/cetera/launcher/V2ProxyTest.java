@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -9,6 +9,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import dev.cetera.config.Config;
+import dev.cetera.embed.Cetera;
+import dev.cetera.embed.RunningMember;
 import dev.cetera.net.EventLoops;
 import dev.cetera.proxy.v2.HttpProxy;
 import dev.cetera.testkit.DnsServer;

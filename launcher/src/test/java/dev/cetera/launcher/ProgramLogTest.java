@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.embed.RunningMember;
 import dev.cetera.testkit.Await;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;

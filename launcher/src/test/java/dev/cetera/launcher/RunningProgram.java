@@ -1,8 +1,10 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.embed.NodeFactory;
+import dev.cetera.embed.Standalone;
 import dev.cetera.node.RemovedException;
 import dev.cetera.testkit.Await;
 import java.io.ByteArrayOutputStream;
@@ -25,7 +27,7 @@ final class RunningProgram implements AutoCloseable {
         var stream = new PrintStream(output, true, UTF_8);
         NodeFactory factory = (config, metrics, peerAccess, ended) -> {
             end.complete(ended);
-            return DiskMember.start(config, metrics, peerAccess, ended);
+            return Standalone.openMember(config, metrics, peerAccess, ended);
         };
         exit = CompletableFuture.supplyAsync(
                 () -> new Main(factory, stream, stream).run(args, environment), task -> new Thread(task).start());

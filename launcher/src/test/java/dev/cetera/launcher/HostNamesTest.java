@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;

@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import dev.cetera.config.Clustering;
 import dev.cetera.config.CommandLine;
@@ -11,6 +11,9 @@ import dev.cetera.config.Note.Weight;
 import dev.cetera.discovery.ClusterFullException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.embed.Cetera;
+import dev.cetera.embed.NodeFactory;
+import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.Logs;
@@ -65,7 +68,7 @@ public final class Main {
 
     static void main(String[] args) {
         ServerNames.acceptAny();
-        int code = new Main(DiskMember::start).run(List.of(args), System.getenv());
+        int code = new Main(Standalone::openMember).run(List.of(args), System.getenv());
         if (code > EXIT_BY_SIGNAL) {
             Signals.die(code - EXIT_BY_SIGNAL);
         }
@@ -114,7 +117,7 @@ public final class Main {
     private int serve(Config config, List<Note> notes, SystemdNotifier systemd) {
         var logging = config.logging();
         var setup = new LogSetup(config);
-        var release = DiskMember.estimateRelease(config);
+        var release = Standalone.estimateRelease(config);
         Logs logs;
         try {
             logs = setup.install(out, err, systemd.errorsReader(), release);
@@ -139,7 +142,7 @@ public final class Main {
                 return serveProxy(config, systemd);
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
-            var discovered = DiscoveryStep.run(config);
+            var discovered = Standalone.discover(config);
             return serve(discovered, setup.following(factory, logs), logs, systemd);
         } catch (IOException failed) {
             if (failed instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
@@ -166,7 +169,7 @@ public final class Main {
         });
         Cetera cetera;
         try {
-            cetera = Cetera.start(config, nodes, logs::level, why -> {
+            cetera = Standalone.start(config, nodes, logs::level, why -> {
                 if (why instanceof RemovedException) {
                     end.complete(EXIT_REMOVED);
                 } else if (why instanceof RuntimeException bug && !(bug instanceof UncheckedIOException)) {
@@ -207,7 +210,7 @@ public final class Main {
 
     private static void logBanner(Config config, Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
-        boolean isNew = Cetera.isNew(config);
+        boolean isNew = Standalone.isNew(config);
         boolean joins = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;
         LOG.info("Cetera " + Product.version() + ", presenting "
                 + (joins ? "the etcd release of the cluster that it joins" : "etcd " + release.text()));

@@ -1,4 +1,4 @@
-package dev.cetera.embed;
+package dev.cetera.launcher;
 
 import dev.cetera.config.Config;
 import dev.cetera.config.ProxySetting;

@@ -1,0 +1,77 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.cetera</groupId>
+    <artifactId>cetera-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>cetera-launcher</artifactId>
+  <name>Cetera launcher</name>
+  <description>The server program: runs a member or a proxy as a process.</description>
+  <dependencies>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-server</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-proxy</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-server</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-testkit</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <!-- Removes the signatures from the launcher's copies of bcprov and bcpkix. The JVM would verify them at each start, and
+             keeps classes of signed jars out of the AOT cache. Only the JCE provider needs one, which Cetera does not use,
+             as it does not use that provider's multi-release classes or the tables of post-quantum algorithms. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.1.0</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <zip destfile="${project.build.directory}/bcprov-${bouncycastle.version}.jar" compress="false">
+                  <zipfileset src="${org.bouncycastle:bcprov-jdk18on:jar}" excludes="META-INF/**,**/pqc/**/*.properties"/>
+                </zip>
+                <copy file="${project.build.directory}/bcprov-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
+                      tofile="${project.build.directory}/lib/bcprov-jdk18on-${bouncycastle.version}.jar"/>
+                <zip destfile="${project.build.directory}/bcpkix-${bouncycastle.version}.jar" compress="false">
+                  <zipfileset src="${org.bouncycastle:bcpkix-jdk18on:jar}" excludes="META-INF/**"/>
+                </zip>
+                <copy file="${project.build.directory}/bcpkix-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
+                      tofile="${project.build.directory}/lib/bcpkix-jdk18on-${bouncycastle.version}.jar"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,47 @@
+package dev.cetera.embed;
+
+import dev.cetera.config.Config;
+import dev.cetera.logs.LogLevel;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import java.util.function.Consumer;
+
+/// The steps of [Cetera#start(Config, Consumer)] one by one, for the launcher, which sets up the server log and
+/// the signal handlers between them. Not part of the embedding API. Stateless.
+public final class Standalone {
+    private Standalone() {}
+
+    /// Returns whether the member has no WAL yet, and therefore bootstraps or joins a cluster.
+    public static boolean isNew(Config config) {
+        return Cetera.isNew(config);
+    }
+
+    /// Returns the release that a member with this configuration will most likely present.
+    public static Version estimateRelease(Config config) {
+        return DiskMember.estimateRelease(config);
+    }
+
+    /// Returns the configuration with the discovered initial cluster. Blocks until that cluster is complete.
+    ///
+    /// @throws dev.cetera.discovery.ClusterFullException if the discovery service has all initial members already
+    public static Config discover(Config config) throws IOException {
+        return DiscoveryStep.run(config);
+    }
+
+    /// The [NodeFactory] of a member on the real file system.
+    public static NodeFactory.Running openMember(
+            Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
+            throws IOException {
+        return DiskMember.start(config, metrics, peerAccess, end);
+    }
+
+    /// Binds the ports and starts the member that `factory` creates.
+    ///
+    /// @param logLevel called when an operator changes the log level over HTTP
+    /// @param end called once, on a dedicated thread, if the member cannot continue or was removed
+    public static Cetera start(Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> end)
+            throws IOException {
+        return Cetera.start(config, factory, logLevel, end);
+    }
+}
