@@ -1,5 +1,8 @@
 /// The etcd client: keys, watches, leases, and the recipes built on them. No public signature uses a library type,
 /// except in the two gRPC integration points: [dev.cetera.client.Stubs] and [dev.cetera.client.naming.NamedServices].
+///
+/// `client.call` and `client.raw` are for Cetera's own programs, which run on the class path, so they are not
+/// exported. `client.transport` is internal.
 module dev.cetera.client {
     requires transitive dev.cetera.api;
     requires com.google.protobuf;

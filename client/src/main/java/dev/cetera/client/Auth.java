@@ -18,7 +18,7 @@ import dev.cetera.api.etcdserverpb.AuthUserGetRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package dev.cetera.client;
 
-import dev.cetera.client.transport.CallFailure;
-import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.RetryPolicy;
-import dev.cetera.client.transport.StreamCall;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.RetryPolicy;
+import dev.cetera.client.call.StreamCall;
 import dev.cetera.client.transport.TimedResponseMapper;
 import dev.cetera.client.transport.Transport;
 import io.grpc.MethodDescriptor;

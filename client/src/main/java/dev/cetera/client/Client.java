@@ -1,9 +1,9 @@
 package dev.cetera.client;
 
-import dev.cetera.client.transport.CallSettings;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.client.transport.ChainedFuture;
 import dev.cetera.client.transport.Transport;
-import dev.cetera.client.transport.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
 import io.grpc.CallOptions;

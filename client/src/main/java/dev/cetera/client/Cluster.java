@@ -6,7 +6,7 @@ import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@ import dev.cetera.api.v3electionpb.ElectionGrpc;
 import dev.cetera.api.v3electionpb.LeaderRequest;
 import dev.cetera.api.v3electionpb.ProclaimRequest;
 import dev.cetera.api.v3electionpb.ResignRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package dev.cetera.client;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.client.transport.CallFailure;
+import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.transport.UnreachableException;
 import java.util.stream.Stream;
 

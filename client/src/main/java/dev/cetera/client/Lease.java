@@ -6,7 +6,7 @@ import dev.cetera.api.etcdserverpb.LeaseLeasesRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.LeaseStatus;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,7 @@ package dev.cetera.client;
 import dev.cetera.api.v3lockpb.LockGrpc;
 import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.api.v3lockpb.UnlockRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

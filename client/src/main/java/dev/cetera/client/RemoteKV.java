@@ -2,8 +2,8 @@ package dev.cetera.client;
 
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.transport.ChainedFuture;
-import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

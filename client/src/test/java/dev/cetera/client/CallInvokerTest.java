@@ -8,7 +8,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.CallOptions;

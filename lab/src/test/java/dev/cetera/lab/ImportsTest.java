@@ -21,7 +21,8 @@ class ImportsTest {
             testkit api x509 endpoint prometheus golang version raft
             disk bolt raftpb wal snap
             heap schema mvcc watch lease auth entry v2 cluster apply
-            client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
+            client.call client.transport client.raw
+            client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering junit spring
             console.value console.service console
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.backup ctl.backup.record
@@ -116,5 +117,13 @@ class ImportsTest {
                 assertThat(IMPORTS.get(name)).as("imports of %s", name).noneMatch(other -> other.matches(forbidden));
             }
         });
+    }
+
+    @Test
+    void onlyTheClientUsesItsTransport() {
+        assertThat(IMPORTS.keySet())
+                .filteredOn(name -> IMPORTS.get(name).contains("client.transport"))
+                .isNotEmpty()
+                .allMatch(name -> name.matches("client(\\..*)?"));
     }
 }

@@ -1,7 +1,6 @@
 package dev.cetera.client.transport;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.api.Refusal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
@@ -66,16 +65,5 @@ final class AuthTokenCache {
     /// Returns a future for one waiter that completes on its own task, so that its dependents delay no other waiter.
     private CompletableFuture<String> detached(CompletableFuture<String> shared) {
         return shared.whenCompleteAsync((fresh, failure) -> {}, executor);
-    }
-
-    /// Returns whether an error concerns only the token. The request then had no effect, and may succeed with a new
-    /// token.
-    static boolean isStale(String text) {
-        return text.equals(Refusal.INVALID_TOKEN.text())
-                || text.equals(Refusal.RAW_INVALID_TOKEN.text())
-                || text.equals(Refusal.USER_EMPTY.text())
-                || text.equals(Refusal.RAW_USER_EMPTY.text())
-                || text.equals(Refusal.OLD_AUTH_REVISION.text())
-                || text.equals("etcdserver: revision of auth store is old");
     }
 }

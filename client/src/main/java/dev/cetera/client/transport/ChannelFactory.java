@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
 import io.grpc.ManagedChannel;

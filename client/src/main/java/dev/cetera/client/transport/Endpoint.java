@@ -1,6 +1,7 @@
 package dev.cetera.client.transport;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.CallOptions;
 import io.grpc.Channel;

@@ -3,6 +3,8 @@ package dev.cetera.client.transport;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.transport.MemberState.Availability;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -168,7 +170,7 @@ final class LeaderMonitor {
     private static boolean provesQuorum(Status status) {
         return status.isOk()
                 || status.getCode() == Status.Code.PERMISSION_DENIED
-                || AuthTokenCache.isStale(String.valueOf(status.getDescription()));
+                || CallFailure.isStaleToken(String.valueOf(status.getDescription()));
     }
 
     /// Evicts the repeatable calls now, and the others if the member still has no leader after [#GRACE_NANOS].
@@ -207,7 +209,7 @@ final class LeaderMonitor {
                     new ClientCall.Listener<>() {
                         @Override
                         public void onClose(Status status, Metadata trailers) {
-                            onClose.accept(CallFailure.named(status));
+                            onClose.accept(Failures.named(status));
                         }
                     },
                     headers);

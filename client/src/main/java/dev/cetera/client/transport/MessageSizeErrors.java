@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.CallFailure;
 import io.grpc.Status;
 import java.util.regex.Pattern;
 

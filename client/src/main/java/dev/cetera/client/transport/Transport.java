@@ -5,6 +5,12 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.ConnectFailures;
+import dev.cetera.client.call.RetryPolicy;
+import dev.cetera.client.call.StreamCall;
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -140,7 +146,8 @@ public final class Transport {
             CallSettings call,
             @Nullable StreamCall<?, ?> failed,
             StreamCall.Listener<Q, A> listener) {
-        var stream = new StreamCall<>(this, method, call, failed == null ? null : failed.endpoint(), listener);
+        var avoided = failed instanceof TransportStream<?, ?> earlier ? earlier.endpoint() : null;
+        var stream = new TransportStream<>(this, method, call, avoided, listener);
         stream.start();
         return stream;
     }
@@ -151,7 +158,7 @@ public final class Transport {
         balancer.whenReady(
                 () -> {
                     if (closed()) {
-                        result.completeExceptionally(words.apply(CallFailure.CLOSED));
+                        result.completeExceptionally(words.apply(Failures.CLOSED));
                     } else {
                         result.complete(null);
                     }
@@ -172,7 +179,7 @@ public final class Transport {
             usable = only == null ? List.of() : List.of(only);
         }
         if (usable.isEmpty() || usable.stream().anyMatch(Endpoint::ready)) {
-            return CallFailure.deadline(sent, null);
+            return Failures.deadline(sent, null);
         }
         var reasons = new ArrayList<String>();
         var causes = new ArrayList<Throwable>();
@@ -181,13 +188,22 @@ public final class Transport {
             var status = endpoint.connectFailure();
             var reason = status == null
                     ? ConnectFailures.NO_RESPONSE
-                    : ConnectFailures.ofClient(connector.encrypts(address)).explain(status);
+                    : connectFailures(connector.encrypts(address)).explain(status);
             reasons.add(address.text() + ": " + reason);
             if (status != null && status.getCause() != null) {
                 causes.add(status.getCause());
             }
         }
-        return CallFailure.deadline(sent, new UnreachableException(reasons, causes));
+        return Failures.deadline(sent, new UnreachableException(reasons, causes));
+    }
+
+    /// Returns the explanations in terms of the Java client's settings.
+    private static ConnectFailures connectFailures(boolean encrypted) {
+        return new ConnectFailures(
+                encrypted,
+                ConnectFailures.unknownAuthority("Tls.trusting"),
+                "Tls.withCertificate",
+                "https://, ClientBuilder.tls");
     }
 
     /// Authenticates if credentials are configured. The future has the token, which is empty if none is needed.

@@ -1,5 +1,8 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.transport.MemberState.Availability;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
@@ -94,7 +97,7 @@ final class UnaryCall<Q, A> {
     }
 
     void cancel() {
-        fail(CallFailure.canceled(false));
+        fail(Failures.canceled(false));
     }
 
     private void attempt() {
@@ -102,7 +105,7 @@ final class UnaryCall<Q, A> {
             return;
         }
         if (transport.closed()) {
-            fail(CallFailure.CLOSED);
+            fail(Failures.CLOSED);
             return;
         }
         var chosen = transport.pick(settings.endpoint(), endpoint);
@@ -166,7 +169,7 @@ final class UnaryCall<Q, A> {
         try {
             headers = transport.headers(settings, token);
         } catch (Throwable e) { // application code, which may throw undeclared checked exceptions
-            fail(CallFailure.withoutMetadata(e));
+            fail(Failures.withoutMetadata(e));
             return;
         }
         addedLeaderRequirement = seeksLeader()
@@ -210,7 +213,7 @@ final class UnaryCall<Q, A> {
             if (!callStarted) {
                 chosen.callEnds(next);
             }
-            fail(transport.closed() ? CallFailure.CLOSED : CallFailure.notHandedOver(e));
+            fail(transport.closed() ? Failures.CLOSED : Failures.notHandedOver(e));
             return;
         }
         handedOver = true;
@@ -246,10 +249,10 @@ final class UnaryCall<Q, A> {
             return;
         }
         if (transport.closed()) {
-            fail(CallFailure.CLOSED);
+            fail(Failures.CLOSED);
         } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && settings.timeout() != null) {
             fail(transport.expired(settings.endpoint(), true));
-        } else if (transport.needsToken(method) && AuthTokenCache.isStale(failure.text()) && logins < MAX_LOGINS) {
+        } else if (transport.needsToken(method) && CallFailure.isStaleToken(failure.text()) && logins < MAX_LOGINS) {
             logins++;
             refusedToken = usedToken;
             attempt();
@@ -261,7 +264,7 @@ final class UnaryCall<Q, A> {
                 attempt();
             }
         } else {
-            fail(inDoubt ? failure.withEarlierAttemptInDoubt() : failure);
+            fail(inDoubt ? Failures.withEarlierAttemptInDoubt(failure) : failure);
         }
     }
 
@@ -284,7 +287,7 @@ final class UnaryCall<Q, A> {
     }
 
     private boolean mayRepeat(Status status, boolean sent) {
-        boolean evicted = Objects.equals(status.getDescription(), CallFailure.EVICTED.getDescription());
+        boolean evicted = Objects.equals(status.getDescription(), Failures.EVICTED.getDescription());
         return switch (status.getCode()) {
             case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent || (evicted && isRepeatable());
             case DEADLINE_EXCEEDED -> retryPolicy == RetryPolicy.ALWAYS;
@@ -383,7 +386,7 @@ final class UnaryCall<Q, A> {
             var running = monitored;
             if (running != null && !closed) {
                 evicted = true;
-                running.cancel(CallFailure.EVICTED.getDescription(), null);
+                running.cancel(Failures.EVICTED.getDescription(), null);
             }
         }
 
@@ -399,8 +402,8 @@ final class UnaryCall<Q, A> {
                 callee.member().calls.remove(this);
             }
             var status = evicted && received.getCode() == Status.Code.CANCELLED
-                    ? CallFailure.EVICTED
-                    : CallFailure.named(received);
+                    ? Failures.EVICTED
+                    : Failures.named(received);
             if (isMemberResponse(status.getCode())) {
                 callee.heard();
             }

@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.CallFailure;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

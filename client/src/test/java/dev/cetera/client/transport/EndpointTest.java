@@ -2,6 +2,7 @@ package dev.cetera.client.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.testkit.Await;
 import io.grpc.CallOptions;

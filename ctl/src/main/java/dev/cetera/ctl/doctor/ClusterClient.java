@@ -7,7 +7,7 @@ import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
-import dev.cetera.client.transport.ConnectFailures;
+import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.MemberHttp;
 import dev.cetera.ctl.rpc.Rpc;

@@ -1,6 +1,6 @@
 package dev.cetera.ctl.rpc;
 
-import dev.cetera.client.transport.ConnectFailures;
+import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
 import java.io.EOFException;

@@ -1,8 +1,8 @@
 package dev.cetera.ctl.rpc;
 
 import com.google.protobuf.MessageLite;
-import dev.cetera.client.transport.CallFailure;
-import dev.cetera.client.transport.StreamCall;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.StreamCall;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,11 +1,11 @@
 package dev.cetera.ctl.rpc;
 
-import dev.cetera.client.transport.CallFailure;
-import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.RetryPolicy;
-import dev.cetera.client.transport.StreamCall;
-import dev.cetera.client.transport.Transport;
-import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.RetryPolicy;
+import dev.cetera.client.call.StreamCall;
+import dev.cetera.client.call.TransportConfig;
+import dev.cetera.client.raw.RawClient;
 import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
@@ -19,17 +19,16 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The connections to a cluster. Calls block until their response arrives. Thread-safe.
 public final class Rpc implements AutoCloseable {
 
-    private final Transport transport;
+    private final RawClient client;
     private final ExecutorService threads;
 
-    private Rpc(Transport transport, ExecutorService threads) {
-        this.transport = transport;
+    private Rpc(RawClient client, ExecutorService threads) {
+        this.client = client;
         this.threads = threads;
     }
 
@@ -48,7 +47,7 @@ public final class Rpc implements AutoCloseable {
                 Thread.ofPlatform().name("rpc").daemon().factory(),
                 // Discard the callbacks of abandoned calls that arrive after close.
                 new ThreadPoolExecutor.DiscardPolicy());
-        var rpc = new Rpc(new Transport(settings(target, threads)), threads);
+        var rpc = new Rpc(new RawClient(settings(target, threads)), threads);
         try {
             if (target.login() != null) {
                 rpc.logIn(target.dialTimeout());
@@ -79,17 +78,17 @@ public final class Rpc implements AutoCloseable {
 
     private void logIn(Duration limit) {
         try {
-            var _ = transport.authenticated().get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = client.authenticate().get(limit.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw new RpcException(new dev.cetera.client.transport.CallFailure(
+            throw new RpcException(new CallFailure(
                     io.grpc.Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"),
-                    dev.cetera.client.transport.CallFailure.Origin.DEADLINE,
+                    CallFailure.Origin.DEADLINE,
                     false));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
         } catch (ExecutionException e) {
-            var failure = Transport.failureOf(e);
+            var failure = RawClient.loginFailure(e);
             throw failure != null ? new RpcException(failure) : new IllegalStateException(e.getCause());
         }
     }
@@ -112,7 +111,7 @@ public final class Rpc implements AutoCloseable {
 
     private <Q, A> CompletableFuture<A> start(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, CallSettings settings) {
-        return transport.call(method, request, retryPolicy, settings, Function.identity(), RpcException::new);
+        return client.call(method, request, retryPolicy, settings, RpcException::new);
     }
 
     private static <A> A await(CompletableFuture<A> answer) {
@@ -133,7 +132,7 @@ public final class Rpc implements AutoCloseable {
     public <Q, A> List<A> collect(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         var all = new ArrayList<A>();
         var result = new CompletableFuture<List<A>>();
-        var _ = transport.open(method, new CallSettings(timeout, Map.of(), null), null, new StreamCall.Listener<>() {
+        var _ = client.open(method, new CallSettings(timeout, Map.of(), null), null, new StreamCall.Listener<>() {
             @Override
             public void opened(StreamCall<Q, A> stream, String endpoint) {
                 stream.send(request);
@@ -161,12 +160,12 @@ public final class Rpc implements AutoCloseable {
     /// Opens a stream, which is not reopened after a failure.
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method, Map<String, String> metadata, StreamCall.Listener<Q, A> listener) {
-        return transport.open(method, new CallSettings(null, metadata, null), null, listener);
+        return client.open(method, new CallSettings(null, metadata, null), null, listener);
     }
 
     @Override
     public void close() {
-        transport.close();
+        client.close();
         threads.shutdown();
     }
 }

@@ -3,7 +3,7 @@ package dev.cetera.ctl.rpc;
 import dev.cetera.client.ConnectionException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.RefusedException;
-import dev.cetera.client.transport.CallFailure;
+import dev.cetera.client.call.CallFailure;
 import io.grpc.Status;
 
 /// Signals a failed call. The message matches that of etcd's Go client.

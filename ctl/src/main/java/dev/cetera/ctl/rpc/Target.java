@@ -4,7 +4,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.ClientBuilder;
 import dev.cetera.client.ClientConfig;
 import dev.cetera.client.Tls;
-import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoCaBundles;

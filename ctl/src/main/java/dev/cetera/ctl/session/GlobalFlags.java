@@ -2,7 +2,7 @@ package dev.cetera.ctl.session;
 
 import dev.cetera.client.Client;
 import dev.cetera.client.ClientConfig;
-import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.client.call.TransportConfig;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.rpc.Target;

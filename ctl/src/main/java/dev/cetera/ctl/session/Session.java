@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.MemberListResponse;
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Key;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.print.Format;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cetera.client.transport.StreamCall;
+import dev.cetera.client.call.StreamCall;
 import dev.cetera.metrics.Counter;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.ProxyThread;

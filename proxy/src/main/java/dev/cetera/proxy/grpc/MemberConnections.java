@@ -7,9 +7,9 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.MemberListResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
-import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.Transport;
-import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.TransportConfig;
+import dev.cetera.client.raw.RawClient;
 import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.endpoint.EndpointAddress;
@@ -53,7 +53,7 @@ final class MemberConnections implements AutoCloseable {
 
     final Upstream upstream;
 
-    private final Transport transport;
+    private final RawClient client;
     private final boolean encrypted;
 
     /// Runs the transport's callbacks, none of which blocks.
@@ -70,7 +70,7 @@ final class MemberConnections implements AutoCloseable {
         encrypted = tls != null
                 || endpoints.stream()
                         .allMatch(each -> EndpointAddress.parse(each).secure());
-        transport = new Transport(new TransportConfig(
+        client = new RawClient(new TransportConfig(
                 endpoints.stream().map(EndpointAddress::parse).toList(),
                 tls,
                 TransportConfig.Scope.ALL_BUT_HTTP,
@@ -88,10 +88,10 @@ final class MemberConnections implements AutoCloseable {
                 callbacks,
                 Map::of,
                 (_, _, _, _, _) -> {}));
-        upstream = new Upstream(transport);
+        upstream = new Upstream(client);
         var syncInterval = flags.get(ProxySetting.ENDPOINTS_AUTO_SYNC_INTERVAL);
         if (syncInterval.isPositive()) {
-            var _ = transport.every(this::sync, syncInterval.toNanos());
+            client.every(syncInterval, this::sync);
         }
     }
 
@@ -143,8 +143,8 @@ final class MemberConnections implements AutoCloseable {
                 .flatMap(member -> member.getClientURLsList().stream())
                 .filter(url -> !encrypted || !EndpointAddress.parse(url).cleartext())
                 .toList();
-        if (!urls.isEmpty() && !Set.copyOf(urls).equals(Set.copyOf(transport.endpoints()))) {
-            transport.endpoints(urls);
+        if (!urls.isEmpty() && !Set.copyOf(urls).equals(Set.copyOf(client.endpoints()))) {
+            client.endpoints(urls);
             LOG.info("synchronized endpoints to " + urls);
         }
     }
@@ -168,6 +168,6 @@ final class MemberConnections implements AutoCloseable {
     /// exit on their own.
     @Override
     public void close() {
-        transport.close();
+        client.close();
     }
 }

@@ -14,7 +14,7 @@ import dev.cetera.api.etcdserverpb.MemberListResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.mvccpb.KeyValue;
-import dev.cetera.client.transport.CallSettings;
+import dev.cetera.client.call.CallSettings;
 import dev.cetera.golang.GoJson;
 import dev.cetera.logs.Log;
 import dev.cetera.proxy.grpc.call.Namespace;

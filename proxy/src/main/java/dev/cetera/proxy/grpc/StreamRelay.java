@@ -3,7 +3,7 @@ package dev.cetera.proxy.grpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.cetera.client.transport.StreamCall;
+import dev.cetera.client.call.StreamCall;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Upstream;
 import dev.cetera.rpc.call.SingleRequestListener;

@@ -15,7 +15,7 @@ import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.backup.RecordedHash;
 import dev.cetera.ctl.rpc.ResponseStream;
 import dev.cetera.ctl.rpc.Rpc;

@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.check.LatencySamples;
 import dev.cetera.ctl.check.LoadGenerator;
 import dev.cetera.ctl.check.LoadProfile;

@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Lease;
 import dev.cetera.client.LeaseListener;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.Format;

@@ -3,7 +3,7 @@ package dev.cetera.ctl.command.kv;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;

@@ -1,6 +1,6 @@
 package dev.cetera.proxy.grpc.call;
 
-import dev.cetera.client.transport.CallSettings;
+import dev.cetera.client.call.CallSettings;
 import dev.cetera.rpc.MetadataKeys;
 import io.grpc.Metadata;
 import java.util.HashMap;

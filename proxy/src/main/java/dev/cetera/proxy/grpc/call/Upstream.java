@@ -1,22 +1,21 @@
 package dev.cetera.proxy.grpc.call;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.client.transport.CallFailure;
-import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.RetryPolicy;
-import dev.cetera.client.transport.StreamCall;
-import dev.cetera.client.transport.Transport;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.RetryPolicy;
+import dev.cetera.client.call.StreamCall;
+import dev.cetera.client.raw.RawClient;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the proxy's calls to the members over the client's transport. A request that may have reached a member is
 /// never retried; that is left to the proxy's clients. Thread-safe.
 public final class Upstream {
-    private final Transport transport;
+    private final RawClient client;
 
     /// Receives the events of an upstream stream, on the executor passed to [Upstream#open].
     public interface StreamObserver<A> {
@@ -28,19 +27,18 @@ public final class Upstream {
         void closed(Status status);
     }
 
-    public Upstream(Transport transport) {
-        this.transport = transport;
+    public Upstream(RawClient client) {
+        this.client = client;
     }
 
     /// Sends a request as soon as a member is connected. Canceling the future cancels the call.
     /// [Status#fromThrowable] returns the status of a failure.
     public <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, CallSettings settings) {
-        return transport.call(
+        return client.call(
                 method,
                 request,
                 RetryPolicy.IF_NOT_SENT,
                 settings,
-                Function.identity(),
                 failure -> status(failure).asRuntimeException());
     }
 
@@ -54,7 +52,7 @@ public final class Upstream {
             @Nullable StreamCall<?, ?> failed,
             Executor executor,
             StreamObserver<A> observer) {
-        return transport.open(method, settings, failed, new StreamCall.Listener<>() {
+        return client.open(method, settings, failed, new StreamCall.Listener<>() {
             @Override
             public void opened(StreamCall<Q, A> stream, String endpoint) {
                 executor.execute(observer::opened);

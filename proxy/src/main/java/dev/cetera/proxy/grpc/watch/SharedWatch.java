@@ -5,7 +5,7 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchProgressRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
-import dev.cetera.client.transport.StreamCall;
+import dev.cetera.client.call.StreamCall;
 import dev.cetera.proxy.grpc.call.Upstream;
 import io.grpc.Status;
 import java.time.Duration;

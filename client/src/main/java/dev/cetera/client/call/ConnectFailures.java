@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.client.call;
 
 import dev.cetera.x509.VerificationException;
 import io.grpc.Status;
@@ -32,19 +32,13 @@ public record ConnectFailures(
     /// Bounds the walk along a chain of causes, which may be circular.
     private static final int MAX_CAUSES = 16;
 
-    /// Returns the explanations in terms of the Java client's settings.
-    static ConnectFailures ofClient(boolean encrypted) {
-        return new ConnectFailures(
-                encrypted, unknownAuthority("Tls.trusting"), "Tls.withCertificate", "https://, ClientBuilder.tls");
-    }
-
     /// Returns the explanation for an untrusted certificate that refers the user to `caSetting`.
     public static String unknownAuthority(String caSetting) {
         return "the server certificate is signed by an unknown authority (specify the CA with " + caSetting + ")";
     }
 
     /// Explains the status with which gRPC reports a failed connection attempt.
-    String explain(Status status) {
+    public String explain(Status status) {
         var causes = chain(status.getCause());
         for (var cause : causes) {
             if (cause instanceof UnknownHostException) {

@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.client.call;
 
 /// Determines when a failed request may be retried.
 public enum RetryPolicy {

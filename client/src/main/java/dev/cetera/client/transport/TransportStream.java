@@ -1,6 +1,9 @@
 package dev.cetera.client.transport;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.StreamCall;
 import dev.cetera.client.transport.MemberState.Availability;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -14,24 +17,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// One stream on a connected endpoint. If its member rejects it or is cut off from the leader before the first
-/// response, it moves to another endpoint and replays its requests. After that it is never reopened, because only the
-/// caller knows how to resume: it fails as unavailable when its member is cut off, unless it is a finite transfer.
-///
-/// The listener is called by one thread at a time, in order. Responses arrive only as far as [#request] allows.
-public final class StreamCall<Q, A> {
-    /// Receives the events of a stream.
-    public interface Listener<Q, A> {
-        /// Called once, when the stream has opened on its first endpoint and accepts requests.
-        void opened(StreamCall<Q, A> stream, String endpoint);
-
-        void message(StreamCall<Q, A> stream, A message);
-
-        /// The last callback, also for a stream that never opened. `failure` is null if the member ended the
-        /// stream normally.
-        void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure);
-    }
-
+/// A [StreamCall] with all its attempts. Thread-safe; its lock serializes sending and cancellation.
+final class TransportStream<Q, A> implements StreamCall<Q, A> {
     private static final int MAX_REPLAYED = 1024;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
@@ -66,7 +53,7 @@ public final class StreamCall<Q, A> {
     @GuardedBy("sending")
     private int attempts;
 
-    StreamCall(
+    TransportStream(
             Transport transport,
             MethodDescriptor<Q, A> method,
             CallSettings settings,
@@ -87,7 +74,7 @@ public final class StreamCall<Q, A> {
         transport.executor().execute(next);
     }
 
-    /// Sends a request. The stream must have opened.
+    @Override
     public void send(Q message) {
         sending.lock();
         try {
@@ -105,7 +92,7 @@ public final class StreamCall<Q, A> {
         }
     }
 
-    /// Signals that no more requests follow.
+    @Override
     public void halfClose() {
         sending.lock();
         try {
@@ -119,7 +106,7 @@ public final class StreamCall<Q, A> {
         }
     }
 
-    /// Allows `count` more responses to be delivered.
+    @Override
     public void request(int count) {
         @Nullable ClientCall<Q, A> running;
         sending.lock();
@@ -136,9 +123,9 @@ public final class StreamCall<Q, A> {
         }
     }
 
-    /// Cancels the stream. The listener receives `closed`.
+    @Override
     public void cancel() {
-        end(CallFailure.canceled(true));
+        end(Failures.canceled(true));
     }
 
     @Nullable
@@ -147,7 +134,7 @@ public final class StreamCall<Q, A> {
     }
 
     private void close() {
-        end(CallFailure.CLOSED);
+        end(Failures.CLOSED);
     }
 
     private void end(CallFailure failure) {
@@ -172,7 +159,7 @@ public final class StreamCall<Q, A> {
             return;
         }
         if (transport.closed()) {
-            finish(CallFailure.CLOSED);
+            finish(Failures.CLOSED);
             return;
         }
         var chosen = transport.pick(settings.endpoint(), endpoint == null ? avoided : endpoint);
@@ -206,7 +193,7 @@ public final class StreamCall<Q, A> {
         try {
             headers = transport.headers(settings, token);
         } catch (Throwable e) { // application code, which may throw undeclared checked exceptions
-            finish(CallFailure.withoutMetadata(e));
+            finish(Failures.withoutMetadata(e));
             return;
         }
         var options = chosen.options()
@@ -219,7 +206,7 @@ public final class StreamCall<Q, A> {
             attempt = startAttempt(chosen.newCall(method, options), responses, headers);
         } catch (Throwable e) { // gRPC will not close the call, so the listener must be notified here
             chosen.callEnds(closing);
-            finish(transport.closed() ? CallFailure.CLOSED : CallFailure.notHandedOver(e));
+            finish(transport.closed() ? Failures.CLOSED : Failures.notHandedOver(e));
             return;
         }
         if (attempt == 1) {
@@ -332,7 +319,7 @@ public final class StreamCall<Q, A> {
                 var running = call;
                 if (running != null && !closed && !(responded && Requests.isTransfer(method))) {
                     evicted = true;
-                    running.cancel(CallFailure.EVICTED.getDescription(), null);
+                    running.cancel(Failures.EVICTED.getDescription(), null);
                 }
             } finally {
                 sending.unlock();
@@ -365,13 +352,13 @@ public final class StreamCall<Q, A> {
         public void onMessage(A message) {
             callee.heard();
             if (responded || acceptFirstResponse()) {
-                listener.message(StreamCall.this, message);
+                listener.message(TransportStream.this, message);
             }
         }
 
         @Override
         public void onClose(Status received, Metadata trailers) {
-            var status = evicted ? CallFailure.EVICTED : CallFailure.named(received);
+            var status = evicted ? Failures.EVICTED : Failures.named(received);
             closed = true;
             callee.member().calls.remove(this);
             callee.callEnds(closing);
@@ -379,7 +366,7 @@ public final class StreamCall<Q, A> {
             if (own != null) {
                 finish(own);
             } else if (transport.closed()) {
-                finish(CallFailure.CLOSED);
+                finish(Failures.CLOSED);
             } else if (status.isOk()) {
                 finish(null);
             } else if (!(evicted ? reopen(0) : redirect(callee, status))) {

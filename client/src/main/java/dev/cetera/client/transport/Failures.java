@@ -1,36 +1,15 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.CallFailure;
+import dev.cetera.client.call.CallFailure.Origin;
 import io.grpc.Status;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// The reason why a call failed.
-///
-/// @param origin what ended the call
-/// @param sent whether the request may have reached a member
-/// @param inDoubt whether an earlier attempt may have been applied; the status describes only the last one
-public record CallFailure(Status status, Origin origin, boolean sent, boolean inDoubt) {
-    /// What ended the call.
-    public enum Origin {
-        /// The member or the connection to it.
-        REMOTE,
-        /// The caller's deadline expired.
-        DEADLINE,
-        /// The caller canceled the call.
-        CANCELED,
-        /// The client was closed.
-        CLOSED,
-        /// A message exceeded one of the client's size limits.
-        LIMIT
-    }
-
+/// Creates the failures that arise in the client itself. Stateless.
+final class Failures {
     /// The prefix of gRPC's description of a stream that ended with an HTTP/2 reset instead of a status.
     private static final String STREAM_RESET = "RST_STREAM closed stream.";
-
-    /// Creates the failure of a call that has no earlier attempt in doubt.
-    public CallFailure(Status status, Origin origin, boolean sent) {
-        this(status, origin, sent, false);
-    }
 
     static final CallFailure CLOSED = new CallFailure(
             Status.CANCELLED.withDescription("grpc: the client connection is closing"), Origin.CLOSED, false);
@@ -39,9 +18,11 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
     static final Status EVICTED =
             Status.UNAVAILABLE.withDescription("call abandoned: the member is cut off from the cluster's leader");
 
-    /// Returns a copy that records that an earlier attempt may have been applied.
-    CallFailure withEarlierAttemptInDoubt() {
-        return new CallFailure(status, origin, sent, true);
+    private Failures() {}
+
+    /// Returns a copy of `failure` that records that an earlier attempt may have been applied.
+    static CallFailure withEarlierAttemptInDoubt(CallFailure failure) {
+        return new CallFailure(failure.status(), failure.origin(), failure.sent(), true);
     }
 
     static CallFailure deadline(boolean sent, @Nullable UnreachableException cause) {
@@ -85,19 +66,5 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
             return Status.UNAVAILABLE.withDescription(received.getDescription());
         }
         return received;
-    }
-
-    /// Returns whether the member rejected only the token, so that a new one may succeed.
-    public boolean isStaleToken() {
-        return AuthTokenCache.isStale(text());
-    }
-
-    public String text() {
-        var description = status.getDescription();
-        if (description != null) {
-            return description;
-        }
-        var cause = status.getCause();
-        return cause == null ? status.getCode().name() : String.valueOf(cause.getMessage());
     }
 }

@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.client.call;
 
 import dev.cetera.endpoint.EndpointAddress;
 import java.time.Duration;
@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration of a [Transport].
+/// The configuration of all connections of one client.
 ///
 /// @param security the TLS settings for the endpoints in `scope`. Null means plaintext, except that endpoints whose
 ///     scheme requires TLS are verified against Java's default trust store

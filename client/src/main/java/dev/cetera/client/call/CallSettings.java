@@ -1,4 +1,4 @@
-package dev.cetera.client.transport;
+package dev.cetera.client.call;
 
 import java.time.Duration;
 import java.util.HashMap;
