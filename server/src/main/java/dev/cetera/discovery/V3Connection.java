@@ -39,9 +39,13 @@ import org.jspecify.annotations.Nullable;
 /// flags. It stays with one endpoint until that is unavailable, and then repeats the request on the next, so every
 /// request must be idempotent. Confined to one thread.
 final class V3Connection implements AutoCloseable {
-    /// The errors that a new auth token may resolve.
+    /// The errors that a new auth token may resolve. Some releases deny a watch whose token has expired.
     private static final List<Refusal> STALE_TOKEN = List.of(
-            Refusal.INVALID_TOKEN, Refusal.USER_EMPTY, Refusal.OLD_AUTH_REVISION, Refusal.AUTH_STORE_REVISION_OLD);
+            Refusal.INVALID_TOKEN,
+            Refusal.USER_EMPTY,
+            Refusal.OLD_AUTH_REVISION,
+            Refusal.AUTH_STORE_REVISION_OLD,
+            Refusal.PERMISSION_DENIED);
 
     /// The errors that may pass although their code is not `UNAVAILABLE`.
     private static final List<Refusal> TRANSIENT =

@@ -1,0 +1,200 @@
+package dev.cetera.discovery;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.config.Config;
+import dev.cetera.discovery.Registry.Registration;
+import dev.cetera.discovery.Registry.UnavailableException;
+import dev.cetera.embed.RunningMember;
+import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.tls.TestAuthority;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The v3 discovery client, with a Cetera member as the service. The timeout is below [Registry#WATCH_TIMEOUT],
+/// so a watch that misses a change fails its test.
+@Timeout(55)
+class V3RegistryTest {
+    private static final Registration A = new Registration("a1", "a=http://127.0.0.1:1");
+    private static final Registration B = new Registration("b2", "b=http://127.0.0.1:2");
+
+    @TempDir
+    Path dir;
+
+    private RunningMember service(String... flags) throws Exception {
+        return new RunningMember(dir.resolve("service"), flags);
+    }
+
+    private static String endpoint(RunningMember member) {
+        return "127.0.0.1:" + member.address().getPort();
+    }
+
+    private static V3Registry registry(String endpoints, String... more) throws IOException {
+        var flags = new ArrayList<>(List.of("--discovery-token=t", "--discovery-endpoints=" + endpoints));
+        flags.addAll(List.of(more));
+        return new V3Registry(Config.ofFlags(flags.toArray(String[]::new)).settings());
+    }
+
+    private static ServerSocket silent() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    private static long put(RunningMember member, String key, String value) {
+        var request = PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value));
+        return KVGrpc.newBlockingStub(member.channel())
+                .put(request.build())
+                .getHeader()
+                .getRevision();
+    }
+
+    @Test
+    void registrationsOfTheTokenAreListedInTheOrderOfCreation() throws Exception {
+        try (var service = service();
+                var registry = registry(endpoint(service))) {
+            registry.register(B);
+            registry.register(A);
+            registry.register(B);
+            var _ = put(service, "/_etcd/registry/t/members/junk", "no URL");
+            long revision = put(service, "/_etcd/registry/t/members0", "c=http://127.0.0.1:3");
+
+            assertThat(registry.list()).isEqualTo(new Registry.Listing(List.of(B, A), revision));
+        }
+    }
+
+    @Test
+    void aWatchEndsAtAChangeAndAtACompactedRevision() throws Exception {
+        try (var service = service();
+                var registry = registry(endpoint(service))) {
+            long before = registry.list().revision();
+            registry.register(A);
+            registry.awaitChange(before);
+
+            var _ = put(service, "other", "1");
+            var compaction = CompactionRequest.newBuilder().setRevision(put(service, "other", "2"));
+            var _ = KVGrpc.newBlockingStub(service.channel()).compact(compaction.build());
+            registry.awaitChange(before);
+        }
+    }
+
+    @Test
+    void unavailableEndpointsAreSkipped() throws Exception {
+        var missing = "unix://" + dir.resolve("missing");
+        try (var service = service();
+                var silent = silent();
+                var registry = registry(missing + ",http://127.0.0.1:" + silent.getLocalPort() + ",http://"
+                        + endpoint(service))) {
+            var _ = put(service, "/_etcd/registry/t/_config/size", "3");
+
+            assertThat(registry.size()).isEqualTo("3");
+        }
+    }
+
+    @Test
+    void anUnreachableServiceMayBeRetried() throws Exception {
+        try (var silent = silent();
+                var registry = registry("127.0.0.1:" + silent.getLocalPort(), "--discovery-dial-timeout=50ms")) {
+            assertThatThrownBy(registry::list)
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessage("127.0.0.1:" + silent.getLocalPort() + ": context deadline exceeded");
+        }
+    }
+
+    @Test
+    void theServiceMayListenOnAUnixSocket() throws Exception {
+        var socket = "unix://" + dir.resolve("socket");
+        try (var _ = service("--listen-client-urls=http://127.0.0.1:0," + socket);
+                var registry = registry(socket)) {
+            registry.register(A);
+
+            assertThat(registry.list().registrations()).containsExactly(A);
+        }
+    }
+
+    @Test
+    void theServersCertificateIsVerifiedUnlessThatIsTurnedOff() throws Exception {
+        var authority = new TestAuthority(dir, "ca");
+        var signed = authority.sign("any", TestAuthority.Wish.of("any", "IP:127.0.0.1"));
+        var trust = "--discovery-cacert=" + authority.file();
+        var otherTrust = "--discovery-cacert=" + new TestAuthority(dir, "other").file();
+        try (var service = service(
+                        "--listen-client-urls=https://127.0.0.1:0",
+                        "--cert-file=" + signed.certificate(),
+                        "--key-file=" + signed.key());
+                var trusting = registry(endpoint(service), trust);
+                var unverified = registry(endpoint(service), "--discovery-insecure-skip-tls-verify");
+                var otherName = registry("localhost:" + service.address().getPort(), trust);
+                var otherAuthority = registry(endpoint(service), otherTrust)) {
+            trusting.register(A);
+
+            assertThat(unverified.list().registrations()).containsExactly(A);
+            assertThatThrownBy(otherName::list).isInstanceOf(UnavailableException.class);
+            assertThatThrownBy(otherAuthority::list)
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("unknown authority");
+        }
+    }
+
+    @Test
+    void theSchemeHttpOverridesTheTlsFlags() throws Exception {
+        try (var service = service();
+                var registry = registry("http://" + endpoint(service), "--discovery-insecure-transport=false")) {
+            assertThat(registry.list().registrations()).isEmpty();
+        }
+    }
+
+    @Test
+    void theTokenIsRenewedWhenTheServiceRejectsIt() throws Exception {
+        try (var service = service("--bcrypt-cost=4");
+                var registry = registry(endpoint(service), "--discovery-user=root", "--discovery-password=secret");
+                var anonymous = registry(endpoint(service))) {
+            long before = registry.list().revision();
+
+            var auth = AuthGrpc.newBlockingStub(service.channel());
+            var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
+                    .setName("root")
+                    .setPassword("secret")
+                    .build());
+            var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                    .setUser("root")
+                    .setRole("root")
+                    .build());
+            var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+            registry.register(A);
+            registry.awaitChange(before);
+
+            // A password change invalidates the user's tokens.
+            var login = AuthenticateRequest.newBuilder().setName("root").setPassword("secret");
+            var headers = new Metadata();
+            headers.put(MetadataKeys.TOKEN, auth.authenticate(login.build()).getToken());
+            var _ = auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                    .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
+                            .setName("root")
+                            .setPassword("secret")
+                            .build());
+
+            assertThat(registry.list().registrations()).containsExactly(A);
+            assertThatThrownBy(anonymous::list).isExactlyInstanceOf(IOException.class);
+            assertThatThrownBy(() -> anonymous.awaitChange(before)).isExactlyInstanceOf(IOException.class);
+        }
+    }
+}
