@@ -20,8 +20,8 @@
 
   <!-- Dependency direction (docs/architecture.md): api, compat and raft are leaves; storage -> raft; state -> storage, api, compat;
        server -> state; client -> api; console -> client; ctl -> console, state; proxy -> server, client; launcher -> proxy;
-       junit -> client, and the jars of launcher;
-       spring-boot-starter -> client; testkit knows nothing of Cetera; lab -> everything. A reversed arrow is a cycle and fails here. -->
+       junit -> client, and the jars of launcher; spring-boot-starter -> client; testkit knows nothing of Cetera; lab -> everything.
+       A reversed arrow is a cycle and fails here. -->
   <modules>
     <module>testkit</module>
     <module>api</module>

@@ -67,7 +67,7 @@ class SignaturesTest {
         return !plain.isPrimitive()
                 && !name.startsWith("java.")
                 && !name.startsWith("javax.net.ssl.")
-                && (!name.startsWith("dev.cetera.client.") || name.startsWith("dev.cetera.client.transport."))
+                && !name.matches("dev\\.cetera\\.client\\.(?!(call|raw|transport)\\.).*")
                 && !name.equals("dev.cetera.api.Refusal");
     }
 

@@ -1,7 +1,9 @@
-package dev.cetera.config;
+package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Settings;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeModel;
@@ -13,13 +15,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// The server reads settings by typed constants. In class files, a string constant counts as a literal too.
+/// The server program reads settings by typed constants. In class files, a string constant counts as a literal too.
 class TypedLookupsTest {
-    @Test
-    void theServerLooksUpNoSettingByALiteral() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"server", "proxy", "launcher"})
+    void noSettingIsLookedUpByALiteral(String module) throws IOException {
         var found = new ArrayList<String>();
-        try (var files = Files.walk(Path.of("target/classes"))) {
+        try (var files = Files.walk(Path.of("..", module, "target/classes"))) {
             var classes =
                     files.filter(file -> file.toString().endsWith(".class")).toList();
             assertThat(classes).isNotEmpty();
@@ -37,7 +42,7 @@ class TypedLookupsTest {
         long typed = Settings.DEFAULTS.get(MemberSetting.MAX_LEARNERS);
         assertThat(Settings.DEFAULTS.number("max-learners")).isEqualTo(typed);
 
-        assertThat(literalLookups(Path.of("target/test-classes/dev/cetera/config/TypedLookupsTest.class")))
+        assertThat(literalLookups(Path.of("target/test-classes/dev/cetera/launcher/TypedLookupsTest.class")))
                 .containsExactly("TypedLookupsTest.class: number(max-learners)");
     }
 
