@@ -9,7 +9,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
@@ -77,7 +76,7 @@ public final class EventLoops implements AutoCloseable {
             Class<? extends Channel> outgoingFileType,
             int threads,
             ConnectionLimit limit) {
-        this.acceptors = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("accept", true), io);
+        this.acceptors = new ClosingEventLoopGroup(1, new DefaultThreadFactory("accept", true), io);
         this.workers = loops("client", threads, io);
         this.members = loops("member", 1, io);
         this.channelType = channelType;
@@ -94,7 +93,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     private static EventLoopGroup loops(String name, int threads, IoHandlerFactory io) {
-        var loops = new MultiThreadIoEventLoopGroup(threads, new Workers(name), io);
+        var loops = new ClosingEventLoopGroup(threads, new Workers(name), io);
         loops.forEach(loop -> loop.execute(() -> Worker.ofThisThread().bindTo(loop)));
         return loops;
     }
