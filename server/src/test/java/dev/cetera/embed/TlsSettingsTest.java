@@ -93,14 +93,26 @@ final class TlsSettingsTest {
         var one = new EmbeddedChannel(client.newHandler(allocator, Runnable::run, "127.0.0.1", 1, 0));
         var other = new EmbeddedChannel(accepting);
         try {
+            exchange(one, other);
+            assertThat(accepting.handshakeFuture().isSuccess()).isTrue();
+            var session = accepting.engine().getSession();
+            server.admit(session, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
+            return session;
+        } finally {
+            for (var channel : List.of(one, other)) {
+                var _ = channel.pipeline().close(); // unlike the channel's, it does not rethrow a handshake failure
+                channel.runPendingTasks();
+                channel.releaseOutbound();
+            }
+        }
+    }
+
+    private static void exchange(EmbeddedChannel one, EmbeddedChannel other) throws IOException {
+        try {
             while (pass(one, other) + pass(other, one) > 0) {}
         } catch (RuntimeException failed) {
             throw new IOException(HandshakeErrors.of(failed), failed);
         }
-        assertThat(accepting.handshakeFuture().isSuccess()).isTrue();
-        var session = accepting.engine().getSession();
-        server.admit(session, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
-        return session;
     }
 
     private static int pass(EmbeddedChannel from, EmbeddedChannel to) {

@@ -1,5 +1,6 @@
 package dev.cetera.testkit;
 
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.util.LeakPresenceDetector;
 import io.grpc.netty.shaded.io.netty.util.LeakPresenceDetector.ResourceScope;
 import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
@@ -21,6 +22,10 @@ final class ShadedNettyLeakCounter extends ResourceLeakDetectorFactory implement
     @Override
     @SuppressWarnings("deprecation") // the factory's only abstract method
     public <T> ResourceLeakDetector<T> newResourceLeakDetector(Class<T> type, int samplingInterval, long maxActive) {
+        if (!ByteBuf.class.isAssignableFrom(type)) {
+            // Finalizers release some other resources, such as OpenSSL's key material.
+            return new ResourceLeakDetector<>(type, samplingInterval);
+        }
         return new LeakPresenceDetector<T>(type) {
             @Override
             protected ResourceScope currentScope() {
@@ -36,10 +41,8 @@ final class ShadedNettyLeakCounter extends ResourceLeakDetectorFactory implement
 
     @Override
     public void checkAndReset() {
-        try {
-            LeakPresenceDetector.check();
-        } finally {
-            scope = new ResourceScope(NAME);
-        }
+        ResourceScope previous = scope;
+        scope = new ResourceScope(NAME);
+        previous.close();
     }
 }

@@ -114,6 +114,7 @@ final class UnreadStreamTest {
         assertThat(channel.isOpen()).isFalse();
         assertThat(service.ended).isTrue();
         assertThat(budget.taken()).isZero();
+        channel.finishAndReleaseAll();
     }
 
     @Test
