@@ -17,5 +17,11 @@
       <artifactId>cetera-api</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-testkit</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

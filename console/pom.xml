@@ -49,5 +49,11 @@
       <version>3.1.2</version>
       <scope>runtime</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-testkit</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

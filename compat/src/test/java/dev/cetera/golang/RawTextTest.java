@@ -3,6 +3,7 @@ package dev.cetera.golang;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.testkit.Seeds;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class RawTextTest {
     @Test
     void whateverWasTypedComesBack() {
-        for (long seed = 0; seed < 10_000; seed++) {
+        for (long seed : Seeds.range(0, 10_000)) {
             var bytes = new byte[8];
             new Random(seed).nextBytes(bytes);
             var typed = ByteString.copyFrom(bytes).concat(ByteString.copyFromUtf8("aä€😀"));

@@ -38,6 +38,7 @@ import picocli.CommandLine.Command;
             SimCommand.class,
             UpgradeCommand.class
         },
+        footer = "%nSee 'bin/lab test --help' for running the seeded tests with a fresh seed.",
         synopsisSubcommandLabel = "COMMAND")
 public final class Lab {
     private Lab() {}

@@ -2,6 +2,7 @@ package dev.cetera.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +57,7 @@ final class CommitTest {
     @Test
     void aLeaderCommitsAsTheObviousVersionDoes() {
         int moved = 0;
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             var random = new Random(seed);
             var conf = conf(random);
             var terms = random.longs(random.nextInt(5), 1, 4).sorted().toArray();

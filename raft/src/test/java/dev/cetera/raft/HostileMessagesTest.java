@@ -2,6 +2,7 @@ package dev.cetera.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -255,7 +256,7 @@ final class HostileMessagesTest {
         int taken = 0;
         var objections = new EnumMap<StepError.Reason, Integer>(StepError.Reason.class);
         var roles = new EnumMap<Role, Integer>(Role.class);
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             try {
                 var test = run(seed);
                 taken += test.taken;

@@ -3,6 +3,7 @@ package dev.cetera.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.testkit.Seeds;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -24,7 +25,7 @@ final class LogTest {
 
     @Test
     void whatASnapshotMakesDispensableAgreesWithTheObviousVersion() {
-        for (long seed = 0; seed < 500; seed++) {
+        for (long seed : Seeds.range(0, 500)) {
             var random = new Random(seed);
             var log = logOfTerms();
             int count = 1 + random.nextInt(60);
@@ -54,7 +55,7 @@ final class LogTest {
 
     @Test
     void anyHistoryAgreesWithATree() {
-        for (long seed = 0; seed < 300; seed++) {
+        for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
             var log = logOfTerms();
             var tree = new TreeMap<Long, Entry>();

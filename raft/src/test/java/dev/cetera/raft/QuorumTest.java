@@ -2,6 +2,7 @@ package dev.cetera.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +15,7 @@ final class QuorumTest {
 
     @Test
     void reachedAgreesWithTheObviousVersion() {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             var random = new Random(seed);
             var members = randomMembers(random);
             Map<Long, Long> acked = new HashMap<>();
@@ -49,7 +50,7 @@ final class QuorumTest {
 
     @Test
     void aVerdictAgreesWithTryingAllWaysToGoOn() {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             var random = new Random(seed);
             var members = randomMembers(random);
             Map<Long, Quorum.Vote> answers = new HashMap<>();

@@ -3,6 +3,7 @@ package dev.cetera.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.cetera.testkit.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -18,7 +19,7 @@ final class SimulationTest {
     private static final int SEEDS = 2000;
     private static final int STEPS = 1500;
 
-    /// The seeds from [#SEEDS] on run small clusters under constant changes of membership and leadership.
+    /// After each [#SEEDS] seeds, this many run small clusters under constant changes of membership and leadership.
     private static final int CHURN_SEEDS = 600;
 
     private final FakeCluster cluster = new FakeCluster();
@@ -40,7 +41,7 @@ final class SimulationTest {
         var simulation = new SimulationTest();
         simulation.cluster.observer = simulation.rules;
         var random = new Random(seed);
-        simulation.churn = seed >= SEEDS;
+        simulation.churn = seed % (SEEDS + CHURN_SEEDS) >= SEEDS;
         int founders = 1 + random.nextInt(simulation.churn ? 3 : 5);
         simulation.removedLeave = random.nextBoolean();
         var ids = new long[founders];
@@ -398,7 +399,7 @@ final class SimulationTest {
     void clustersKeepTheirPromisesUnderAnyTrouble() {
         var tally = Checker.Tally.NONE;
         var reached = new EnumMap<OwnRules.Rule, Integer>(OwnRules.Rule.class);
-        for (long seed = 0; seed < SEEDS + CHURN_SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS + CHURN_SEEDS)) {
             try {
                 var simulation = run(seed, FakeMember.Sabotage.NONE);
                 tally = tally.plus(simulation.cluster.checker.tally());

@@ -3,6 +3,7 @@ package dev.cetera.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -51,7 +52,7 @@ final class WriteTrackerTest {
     /// has in common with the log, and no outstanding write will touch, is durable.
     @Test
     void durableAgreesWithADisk() {
-        for (long seed = 0; seed < 2000; seed++) {
+        for (long seed : Seeds.range(0, 2000)) {
             var random = new Random(seed);
             var writeTracker = new WriteTracker(HardState.NONE, 0);
             var log = new ArrayList<Integer>();

@@ -9,6 +9,7 @@ import com.nimbusds.jose.Payload;
 import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
+import dev.cetera.testkit.Seeds;
 import dev.cetera.token.TokenProvider.Claim;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
@@ -130,15 +131,17 @@ class JwtTokenProviderTest {
     @Test
     void damagedTokensAreRefusedAndNothingElseHappens() {
         var good = Objects.requireNonNull(tokens.issue("alice", 7)).signed();
-        var random = new Random(3);
-        for (int i = 0; i < 2_000; i++) {
-            var chars = good.toCharArray();
-            for (int j = random.nextInt(4); j >= 0; j--) {
-                chars[random.nextInt(chars.length)] = (char) (random.nextBoolean() ? '.' : 32 + random.nextInt(95));
-            }
-            var damaged = new String(chars, 0, random.nextInt(chars.length) + 1);
-            if (!damaged.equals(good)) {
-                assertThat(tokens.read(damaged)).as(damaged).isNull();
+        for (long seed : Seeds.of(3)) {
+            var random = new Random(seed);
+            for (int i = 0; i < 2_000; i++) {
+                var chars = good.toCharArray();
+                for (int j = random.nextInt(4); j >= 0; j--) {
+                    chars[random.nextInt(chars.length)] = (char) (random.nextBoolean() ? '.' : 32 + random.nextInt(95));
+                }
+                var damaged = new String(chars, 0, random.nextInt(chars.length) + 1);
+                if (!damaged.equals(good)) {
+                    assertThat(tokens.read(damaged)).as(damaged).isNull();
+                }
             }
         }
         for (var no : new String[] {"", ".", "..", "...", "a.b.c", "\0", "x".repeat(100_000)}) {

@@ -2,6 +2,7 @@ package dev.cetera.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -81,7 +82,7 @@ class KeyRangeSetTest {
 
     @Test
     void agreesWithAskingForEachKey() {
-        for (long seed = 0; seed < 3_000; seed++) {
+        for (long seed : Seeds.range(0, 3_000)) {
             var random = new Random(seed);
             var granted = new ArrayList<Range>();
             var builder = new KeyRangeSet.Builder();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
+import dev.cetera.testkit.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -305,7 +306,7 @@ final class LessorTest {
 
     @Test
     void everySequenceOfCallsAgreesWithTheObviousVersion() {
-        for (long seed = 0; seed < 3_000; seed++) {
+        for (long seed : Seeds.range(0, 3_000)) {
             var random = new Random(seed);
             var fast = new Lessor(MIN_TTL);
             var slow = new ReferenceLessor(MIN_TTL);

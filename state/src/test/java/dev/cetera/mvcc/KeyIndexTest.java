@@ -2,6 +2,7 @@ package dev.cetera.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Map;
@@ -15,7 +16,7 @@ class KeyIndexTest {
 
     @Test
     void rootsAgreeWithATreeMapForEver() {
-        for (var seed = 0L; seed < 150; seed++) {
+        for (long seed : Seeds.range(0, 150)) {
             var random = new Random(seed);
             var keys = random.nextInt(3) == 0 ? 5000 : 200;
             var index = new KeyIndex(random.nextBoolean() ? StoreLimits.DEFAULTS.fanout() : 6 + random.nextInt(6));
@@ -97,7 +98,7 @@ class KeyIndexTest {
 
     @Test
     void aLongHistoryIsReadAsOfAnyRevisionAndCompacted() {
-        for (var seed = 0L; seed < 200; seed++) {
+        for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var all = new ArrayList<KeyVersion>();
             var main = 1L;

@@ -2,6 +2,7 @@ package dev.cetera.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class SortedKeysTest {
     @Test
     void searchesAndChangesAgreeWithAPlainList() {
-        for (var seed = 0L; seed < 2_000; seed++) {
+        for (long seed : Seeds.range(0, 2_000)) {
             var random = new Random(seed);
             var beginning = bytes(random, random.nextInt(20));
             var twin = new ArrayList<byte[]>();

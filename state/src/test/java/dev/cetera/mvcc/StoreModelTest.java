@@ -9,6 +9,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -37,7 +38,7 @@ class StoreModelTest {
 
     @Test
     void everyLifeAgreesWithTheTwin() throws IOException {
-        for (var seed = 0L; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             try {
                 new Life(seed).live();
             } catch (AssertionError | RuntimeException | IOException e) {
@@ -525,7 +526,7 @@ class StoreModelTest {
 
     @Test
     void aRestoreTellsWhichKeysALeaseHolds() throws IOException {
-        for (var seed = 0L; seed < 50; seed++) {
+        for (long seed : Seeds.range(0, 50)) {
             var life = new Life(seed);
             for (var i = 0; i < 30; i++) {
                 life.append(new Entry.Txn(life.operations()));

@@ -9,6 +9,7 @@ import dev.cetera.disk.DiskFullException;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,7 +83,7 @@ class BackendTest {
 
     @Test
     void readsSeeTheFileUnderWhatIsNotCommitted() throws IOException {
-        for (var seed = 0L; seed < 200; seed++) {
+        for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var twin = new TreeMap<String, String>();
             try (var backend = Backend.open(disk(seed), DB)) {
@@ -183,7 +184,7 @@ class BackendTest {
 
     @Test
     void aCrashDuringDefragmentationLeavesTheOldFileOrTheNew() throws IOException {
-        for (var seed = 0L; seed < 300; seed++) {
+        for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
             var disk = disk(seed);
             var backend = Backend.open(disk, DB);

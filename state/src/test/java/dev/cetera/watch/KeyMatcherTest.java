@@ -2,6 +2,7 @@ package dev.cetera.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,7 +16,7 @@ class KeyMatcherTest {
 
     @Test
     void whatMatchesAgreesWithAskingEveryRange() {
-        for (long seed = 0; seed < 300; seed++) {
+        for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
             var matcher = new KeyMatcher<Item>();
             var all = new ArrayList<Item>();

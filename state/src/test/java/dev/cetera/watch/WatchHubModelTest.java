@@ -2,6 +2,7 @@ package dev.cetera.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,7 +22,7 @@ class WatchHubModelTest {
 
     @Test
     void everyWatcherReceivesExactlyItsPartOfHistory() throws IOException {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             try {
                 new Life(seed).live();
             } catch (AssertionError | RuntimeException failure) {

@@ -9,6 +9,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Store;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,19 +19,26 @@ import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests the hub over the real store, with data both in the backend and in the uncommitted tail.
 class WatchHubStoreTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final int REVISIONS = 3000;
 
-    @Test
-    void theStoresHistoryReachesLateWatchersWholeAndInOrder() throws IOException {
+    static long[] seeds() {
+        return Seeds.of(1);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void theStoresHistoryReachesLateWatchersWholeAndInOrder(long seed) throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);
         try (var backend = Backend.open(disk, DIRECTORY.resolve("db"))) {
             var store = Store.restore(backend).store();
-            var random = new Random(1);
+            var random = new Random(seed);
             var all = new ArrayList<Changes>();
             var ring = new EventRing(64, 1 << 20, store.view().revision());
             var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());

@@ -7,6 +7,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
@@ -105,7 +106,7 @@ class BoltCrashTest {
 
     @Test
     void aPowerLossAtAnyOperationLeavesTheCommitOrTheOneBeforeIt() throws IOException {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             boolean crashed = true;
             for (int operation = 1; crashed; operation++) {
                 var run = new Run(seed);
@@ -124,7 +125,7 @@ class BoltCrashTest {
 
     @Test
     void aKilledCommitThatWasReadBackIsNotLostUnderTheNextOne() throws IOException {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             for (int operation = 1; operation <= 6; operation++) {
                 for (int later = 1; later <= 6; later++) {
                     killThenLosePower(seed, operation, later);
@@ -173,7 +174,7 @@ class BoltCrashTest {
 
     @Test
     void aPowerLossWhileTheFileIsMadeLeavesOneThatOpensEmpty() throws IOException {
-        for (long seed = 0; seed < 200; seed++) {
+        for (long seed : Seeds.range(0, 200)) {
             var disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failAt(1 + seed % 4, Fault.CRASH);
@@ -248,7 +249,7 @@ class BoltCrashTest {
 
     @Test
     void aFullDiskLeavesTheFileUsableAsItWas() throws IOException {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             var run = new Run(seed);
             var bolt = run.prepare();
             for (int attempt = 0; attempt < 4 && !isPoisoned(bolt); attempt++) {

@@ -3,6 +3,7 @@ package dev.cetera.bolt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ class BoltModelTest {
 
     @Test
     void aBoltFileHoldsWhatAMapWould() throws IOException {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             run(seed);
         }
     }

@@ -8,6 +8,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.LockedException;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -184,19 +185,21 @@ class BoltTest {
             }
         }
         var sound = disk.bytes(FILE);
-        var random = new Random(1);
-        for (int i = 0; i < 1000; i++) {
-            var broken = sound.clone();
-            // Headers and elements are where a wrong number leads astray.
-            int page = random.nextInt(sound.length / 4096);
-            int at = page * 4096 + random.nextInt(random.nextBoolean() ? 32 : 4096);
-            broken[at] ^= (byte) (1 << random.nextInt(8));
-            disk.put(FILE, broken);
-            try (var bolt = open()) {
-                readAll(bolt);
-                putMany(bolt, 0, 700, 30);
-            } catch (CorruptionException expected) {
-                assertThat(expected).hasMessageContaining("/d/db");
+        for (long seed : Seeds.of(1)) {
+            var random = new Random(seed);
+            for (int i = 0; i < 1000; i++) {
+                var broken = sound.clone();
+                // Headers and elements are where a wrong number leads astray.
+                int page = random.nextInt(sound.length / 4096);
+                int at = page * 4096 + random.nextInt(random.nextBoolean() ? 32 : 4096);
+                broken[at] ^= (byte) (1 << random.nextInt(8));
+                disk.put(FILE, broken);
+                try (var bolt = open()) {
+                    readAll(bolt);
+                    putMany(bolt, 0, 700, 30);
+                } catch (CorruptionException expected) {
+                    assertThat(expected).hasMessageContaining("/d/db");
+                }
             }
         }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.bolt.Freelist.Run;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -44,7 +45,7 @@ class FreelistTest {
 
     @Test
     void pagesComeAndGoAsInASet() {
-        for (long seed = 0; seed < 200; seed++) {
+        for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var sets = new Sets();
             var bits = new BitSet();

@@ -6,6 +6,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -110,7 +111,7 @@ class ShrinkingCrashTest {
     @Test
     void aCrashAtAnyOperationLeavesTheCommitOrTheOneBeforeIt() throws IOException {
         int cuts = 0;
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             boolean crashed = true;
             for (int operation = 1 + (int) seed % 3; crashed; operation += 3) {
                 var run = new Run(seed);
@@ -143,7 +144,7 @@ class ShrinkingCrashTest {
 
     @Test
     void aFullDiskOrAnErrorBeforeTheFirstSyncLeavesTheFileAsItWas() throws IOException {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             var run = new Run(seed);
             var random = new Random(seed);
             var bolt = Bolt.open(run.disk, FILE, run.options);
@@ -171,7 +172,7 @@ class ShrinkingCrashTest {
 
     @Test
     void readersGoOnSeeingWhatTheySaw() throws IOException {
-        for (long seed = 100; seed < 100 + SEEDS; seed++) {
+        for (long seed : Seeds.range(100, 100 + SEEDS)) {
             var run = new Run(seed);
             var random = new Random(seed);
             List<Reader> readers = new ArrayList<>();

@@ -3,6 +3,7 @@ package dev.cetera.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -246,7 +247,7 @@ class FakeDiskTest {
 
     @Test
     void oneSeedGivesOneFate() throws IOException {
-        for (int seed = 0; seed < 10; seed++) {
+        for (long seed : Seeds.range(0, 10)) {
             assertThat(fate(seed)).isEqualTo(fate(seed));
         }
     }

@@ -12,6 +12,7 @@ import dev.cetera.raft.Message.VoteKind;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MessageCodec.Decoded;
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -78,35 +79,39 @@ final class MessageFuzzTest {
 
     @Test
     void everyMessageComesBackAsItWas() throws MalformedException {
-        var random = new Random(1);
-        for (int round = 0; round < ROUNDS; round++) {
-            var message = sample(round % TYPES, random);
-            byte[] bytes = MessageCodec.encode(message);
-            assertThat(MessageCodec.size(message)).isEqualTo(bytes.length);
-            var back = ((Decoded.RaftMessage) MessageCodec.decode(bytes)).message();
-            assertThat(back).hasSameClassAs(message);
-            assertThat(MessageCodec.encode(back)).isEqualTo(bytes);
+        for (long seed : Seeds.of(1)) {
+            var random = new Random(seed);
+            for (int round = 0; round < ROUNDS; round++) {
+                var message = sample(round % TYPES, random);
+                byte[] bytes = MessageCodec.encode(message);
+                assertThat(MessageCodec.size(message)).isEqualTo(bytes.length);
+                var back = ((Decoded.RaftMessage) MessageCodec.decode(bytes)).message();
+                assertThat(back).hasSameClassAs(message);
+                assertThat(MessageCodec.encode(back)).isEqualTo(bytes);
+            }
         }
     }
 
     @Test
     void damagedMessagesAreMessagesOrRefused() {
-        var random = new Random(2);
-        int refused = 0;
-        for (int round = 0; round < 20 * ROUNDS; round++) {
-            byte[] bytes = MessageCodec.encode(sample(round % TYPES, random));
-            byte[] damaged = damage(bytes, random);
-            try {
-                if (MessageCodec.decode(damaged) instanceof Decoded.RaftMessage(Message message)) {
-                    // What came out is a message that could be: it can be written and read again.
-                    assertThat(MessageCodec.decode(MessageCodec.encode(message)))
-                            .isInstanceOf(Decoded.RaftMessage.class);
+        for (long seed : Seeds.of(2)) {
+            var random = new Random(seed);
+            int refused = 0;
+            for (int round = 0; round < 20 * ROUNDS; round++) {
+                byte[] bytes = MessageCodec.encode(sample(round % TYPES, random));
+                byte[] damaged = damage(bytes, random);
+                try {
+                    if (MessageCodec.decode(damaged) instanceof Decoded.RaftMessage(Message message)) {
+                        // What came out is a message that could be: it can be written and read again.
+                        assertThat(MessageCodec.decode(MessageCodec.encode(message)))
+                                .isInstanceOf(Decoded.RaftMessage.class);
+                    }
+                } catch (MalformedException expected) {
+                    refused++;
                 }
-            } catch (MalformedException expected) {
-                refused++;
             }
+            assertThat(refused).isBetween(ROUNDS, 20 * ROUNDS);
         }
-        assertThat(refused).isBetween(ROUNDS, 20 * ROUNDS);
     }
 
     private static byte[] damage(byte[] bytes, Random random) {
@@ -119,16 +124,18 @@ final class MessageFuzzTest {
 
     @Test
     void randomBytesAreMessagesOrRefused() {
-        var random = new Random(3);
-        int taken = 0;
-        for (int round = 0; round < 20 * ROUNDS; round++) {
-            try {
-                var _ = MessageCodec.decode(bytes(random, 60));
-                taken++;
-            } catch (MalformedException expected) {
-                // Most are.
+        for (long seed : Seeds.of(3)) {
+            var random = new Random(seed);
+            int taken = 0;
+            for (int round = 0; round < 20 * ROUNDS; round++) {
+                try {
+                    var _ = MessageCodec.decode(bytes(random, 60));
+                    taken++;
+                } catch (MalformedException expected) {
+                    // Most are.
+                }
             }
+            assertThat(taken).isLessThan(10 * ROUNDS);
         }
-        assertThat(taken).isLessThan(10 * ROUNDS);
     }
 }

@@ -11,6 +11,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.testkit.Seeds;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -23,7 +24,7 @@ class RaftCodecTest {
 
     @Test
     void everythingComesBackAsItWas() throws MalformedException {
-        for (long seed = 0; seed < 500; seed++) {
+        for (long seed : Seeds.range(0, 500)) {
             var random = new Random(seed);
             var entry = new Entry(positive(random), positive(random), pick(random, EntryType.values()), bytes(random));
             assertThat(RaftCodec.decodeEntry(RaftCodec.encode(entry))).isEqualTo(entry);

@@ -12,6 +12,7 @@ import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.ByteBuffer;
@@ -212,7 +213,7 @@ class SnapshotsTest {
 
     @Test
     void afterAPowerLossWhatWasSavedIsThereAndNothingIsHalf() throws IOException {
-        for (long seed = 0; seed < 300; seed++) {
+        for (long seed : Seeds.range(0, 300)) {
             var before = new FakeDisk(seed);
             before.put(DIR.resolve("db"), new byte[0]);
             var saving = new Snapshots(before, DIR, (_, _) -> {});
@@ -241,7 +242,7 @@ class SnapshotsTest {
         var path = putGolden("rich-3.3");
         byte[] good = disk.bytes(path);
         var expected = Snapshots.load(disk, path);
-        for (long seed = 0; seed < 1_000; seed++) {
+        for (long seed : Seeds.range(0, 1_000)) {
             var random = new Random(seed);
             byte[] bytes = good.clone();
             if (random.nextBoolean()) {

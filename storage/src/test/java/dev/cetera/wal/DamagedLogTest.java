@@ -6,6 +6,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.testkit.Seeds;
 import dev.cetera.wal.Wal.SnapshotMark;
 import java.io.IOException;
 import java.util.Arrays;
@@ -22,7 +23,7 @@ class DamagedLogTest {
 
     @Test
     void anyDamageEndsInABeginningOfTheLogOrInANamedError() {
-        for (long seed = 0; seed < 1_000; seed++) {
+        for (long seed : Seeds.range(0, 1_000)) {
             try {
                 damaged(seed);
             } catch (IOException | RuntimeException | AssertionError e) {
@@ -87,7 +88,7 @@ class DamagedLogTest {
 
     @Test
     void randomBytesAreNeverMoreThanAMalformedMessage() {
-        for (long seed = 0; seed < 5_000; seed++) {
+        for (long seed : Seeds.range(0, 5_000)) {
             var random = new Random(seed);
             byte[] bytes = new byte[random.nextInt(60)];
             random.nextBytes(bytes);

@@ -2,6 +2,7 @@ package dev.cetera.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.testkit.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ class RunningCrcTest {
 
     @Test
     void itAgreesWithTheBitwiseVersionFromAnySeed() {
-        for (long seed = 0; seed < 2_000; seed++) {
+        for (long seed : Seeds.range(0, 2_000)) {
             var random = new Random(seed);
             int value = seed == 0 ? 0 : random.nextInt();
             byte[] bytes = new byte[random.nextInt(70)];
@@ -32,16 +33,18 @@ class RunningCrcTest {
 
     @Test
     void aPieceAfterAnotherIsTheWhole() {
-        var random = new Random(7);
-        byte[] bytes = new byte[100_000];
-        random.nextBytes(bytes);
-        var whole = new RunningCrc(0);
-        whole.update(bytes, 0, bytes.length);
-        var first = new RunningCrc(0);
-        first.update(bytes, 0, 33_333);
-        var second = new RunningCrc(first.value());
-        second.update(bytes, 33_333, bytes.length - 33_333);
-        assertThat(second.value()).isEqualTo(whole.value()).isEqualTo(bitwise(0, bytes, 0));
+        for (long seed : Seeds.of(7)) {
+            var random = new Random(seed);
+            byte[] bytes = new byte[100_000];
+            random.nextBytes(bytes);
+            var whole = new RunningCrc(0);
+            whole.update(bytes, 0, bytes.length);
+            var first = new RunningCrc(0);
+            first.update(bytes, 0, 33_333);
+            var second = new RunningCrc(first.value());
+            second.update(bytes, 33_333, bytes.length - 33_333);
+            assertThat(second.value()).isEqualTo(whole.value()).isEqualTo(bitwise(0, bytes, 0));
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
+import dev.cetera.testkit.Seeds;
 import dev.cetera.wal.Wal.Metadata;
 import dev.cetera.wal.Wal.SnapshotMark;
 import java.io.IOException;
@@ -29,7 +30,7 @@ class WalCrashTest {
 
     @Test
     void afterAPowerLossAtAnyOperationTheLogIsABeginningOfWhatWasAppended() throws IOException {
-        for (long seed = 0; seed < 60; seed++) {
+        for (long seed : Seeds.range(0, 60)) {
             atEveryOperation(seed, _ -> {});
         }
     }

@@ -7,14 +7,48 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class SeedsTest {
+    private static final String PROPERTY = "test.seed";
+
+    private final @Nullable String original = System.clearProperty(PROPERTY);
+
+    @AfterEach
+    void restoreProperty() {
+        if (original == null) {
+            System.clearProperty(PROPERTY);
+        } else {
+            System.setProperty(PROPERTY, original);
+        }
+    }
+
     @Test
     void everySeedRunsOnceInOrder() {
         var ran = new ArrayList<Long>();
         Seeds.forEach(4, ran::add);
         assertThat(ran).containsExactly(0L, 1L, 2L, 3L);
+    }
+
+    @Test
+    void theGivenSeedRunsBeforeTheFixedOnes() {
+        System.setProperty(PROPERTY, "1234");
+        assertThat(Seeds.range(5, 8)).containsExactly(1234, 5, 6, 7);
+        assertThat(Seeds.of(1)).containsExactly(1234, 1);
+    }
+
+    @Test
+    void aFixedSeedThatIsGivenRunsFirstAndOnce() {
+        System.setProperty(PROPERTY, "2");
+        assertThat(Seeds.range(0, 4)).containsExactly(2, 0, 1, 3);
+    }
+
+    @Test
+    void aMalformedSeedIsNotIgnored() {
+        System.setProperty(PROPERTY, "12x");
+        assertThatThrownBy(() -> Seeds.of(1)).isInstanceOf(NumberFormatException.class);
     }
 
     @Test

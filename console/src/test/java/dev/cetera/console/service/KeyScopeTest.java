@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
+import dev.cetera.testkit.Seeds;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
@@ -16,20 +17,22 @@ class KeyScopeTest {
 
     @Test
     void aClippedUnionHoldsEachKeyOfTheIntersectionOnce() {
-        var random = new Random(1);
-        for (int round = 0; round < 2000; round++) {
-            var ranges = Stream.generate(() -> range(random))
-                    .limit(random.nextInt(5))
-                    .toList();
-            var prefix = KeyRange.prefix(random.nextBoolean() ? Key.EMPTY : key(random));
-            var parts = KeyScope.of(ranges).clip(prefix);
-            assertThat(parts).isSortedAccordingTo(Comparator.comparing(KeyRange::key));
-            for (var key : KEYS) {
-                boolean expected = prefix.contains(key) && ranges.stream().anyMatch(range -> range.contains(key));
-                assertThat(parts)
-                        .as("%s in %s", key, ranges)
-                        .filteredOn(part -> part.contains(key))
-                        .hasSize(expected ? 1 : 0);
+        for (long seed : Seeds.of(1)) {
+            var random = new Random(seed);
+            for (int round = 0; round < 2000; round++) {
+                var ranges = Stream.generate(() -> range(random))
+                        .limit(random.nextInt(5))
+                        .toList();
+                var prefix = KeyRange.prefix(random.nextBoolean() ? Key.EMPTY : key(random));
+                var parts = KeyScope.of(ranges).clip(prefix);
+                assertThat(parts).isSortedAccordingTo(Comparator.comparing(KeyRange::key));
+                for (var key : KEYS) {
+                    boolean expected = prefix.contains(key) && ranges.stream().anyMatch(range -> range.contains(key));
+                    assertThat(parts)
+                            .as("%s in %s", key, ranges)
+                            .filteredOn(part -> part.contains(key))
+                            .hasSize(expected ? 1 : 0);
+                }
             }
         }
     }

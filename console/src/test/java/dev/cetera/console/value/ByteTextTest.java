@@ -4,20 +4,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.client.Key;
+import dev.cetera.testkit.Seeds;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ByteTextTest {
     @Test
     void everyKeyIsRestoredFromItsText() {
-        var random = new Random(1);
-        byte[] alphabet = {'\\', 'x', '4', '1', '/', 0, '\n', (byte) 0xc3, (byte) 0xa9, (byte) 0xff, (byte) 0xed};
-        for (int i = 0; i < 20_000; i++) {
-            var bytes = new byte[random.nextInt(8)];
-            for (int j = 0; j < bytes.length; j++) {
-                bytes[j] = alphabet[random.nextInt(alphabet.length)];
+        for (long seed : Seeds.of(1)) {
+            var random = new Random(seed);
+            byte[] alphabet = {'\\', 'x', '4', '1', '/', 0, '\n', (byte) 0xc3, (byte) 0xa9, (byte) 0xff, (byte) 0xed};
+            for (int i = 0; i < 20_000; i++) {
+                var bytes = new byte[random.nextInt(8)];
+                for (int j = 0; j < bytes.length; j++) {
+                    bytes[j] = alphabet[random.nextInt(alphabet.length)];
+                }
+                assertThat(ByteText.parseKey(ByteText.of(Key.of(bytes))).bytes()).isEqualTo(bytes);
             }
-            assertThat(ByteText.parseKey(ByteText.of(Key.of(bytes))).bytes()).isEqualTo(bytes);
         }
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.cetera.console.value.DecodedValue.Format;
+import dev.cetera.testkit.Seeds;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -69,15 +70,17 @@ class DecodedValueTest {
 
     @Test
     void damagedObjectsAreRenderedInEveryFormat() {
-        var random = new Random(1);
-        for (int i = 0; i < 1000; i++) {
-            var damaged = POD.clone();
-            damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
-            var value = new DecodedValue(damaged);
-            assertThat(value.formats())
-                    .allSatisfy(format -> assertThat(value.render(format, LIMIT).text())
-                            .isNotEmpty()
-                            .doesNotContain("\0"));
+        for (long seed : Seeds.of(1)) {
+            var random = new Random(seed);
+            for (int i = 0; i < 1000; i++) {
+                var damaged = POD.clone();
+                damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+                var value = new DecodedValue(damaged);
+                assertThat(value.formats())
+                        .allSatisfy(format -> assertThat(value.render(format, LIMIT).text())
+                                .isNotEmpty()
+                                .doesNotContain("\0"));
+            }
         }
     }
 

@@ -9,6 +9,7 @@ import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.UnsyncedDisk;
 import dev.cetera.schema.Bucket;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Restores and verifies backups of a [ModelCluster].
 final class ReplayTest {
@@ -81,9 +84,14 @@ final class ReplayTest {
         return rows.size();
     }
 
-    @Test
-    void everyRevisionOfARandomHistoryIsRestoredAndVerified() throws IOException {
-        var random = new Random(1);
+    static long[] seeds() {
+        return Seeds.of(1);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void everyRevisionOfARandomHistoryIsRestoredAndVerified(long seed) throws IOException {
+        var random = new Random(seed);
         for (int i = 1; i <= 30; i++) {
             var live = cluster.keys(cluster.revision());
             txn(random.ints(0, 8)

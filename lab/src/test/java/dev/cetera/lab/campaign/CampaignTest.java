@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.Seeds;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// A short campaign; `bin/lab campaign --minutes N` is the long one. Only promises are asserted: a busy
 /// machine may take its time.
@@ -21,11 +25,15 @@ class CampaignTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    @ParameterizedTest(name = "{0}")
-    @CsvSource({"1, 6", "3, 14"})
-    void aClusterKeepsItsPromisesWhileEverythingFails(int members, int seconds) throws Exception {
-        long seed = Long.getLong("test.seed", SEED);
-        System.out.println("seed " + seed + " (replay: -Dtest.seed=" + seed + ")");
+    static Stream<Arguments> rounds() {
+        return LongStream.of(Seeds.of(SEED))
+                .boxed()
+                .flatMap(seed -> Stream.of(Arguments.of(1, 6, seed), Arguments.of(3, 14, seed)));
+    }
+
+    @ParameterizedTest(name = "{0} members, seed {2}")
+    @MethodSource("rounds")
+    void aClusterKeepsItsPromisesWhileEverythingFails(int members, int seconds, long seed) throws Exception {
         String report = Campaign.run(
                 new Settings(
                         Program.underLoad(),

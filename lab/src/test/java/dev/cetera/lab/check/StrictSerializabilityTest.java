@@ -27,6 +27,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.history.Watch;
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -42,7 +43,7 @@ class StrictSerializabilityTest {
 
     @Test
     void rightHistoriesAreRight() {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.range(0, SEEDS)) {
             check(RandomHistory.Profile.SMALL, seed);
             if (seed % 10 == 0) {
                 check(RandomHistory.Profile.USUAL, seed);
@@ -70,7 +71,7 @@ class StrictSerializabilityTest {
     void theSearchAgreesWithOneThatTriesEveryOrder() {
         int right = 0;
         int wrong = 0;
-        for (long seed = 0; seed < 3L * SEEDS; seed++) {
+        for (long seed : Seeds.range(0, 3L * SEEDS)) {
             var random = new Random(seed);
             var history = ordered(RandomHistory.history(new RandomHistory.Profile(3, 9, 2, 0, 4), seed));
             for (int i = 0; i < 1 + random.nextInt(2); i++) {

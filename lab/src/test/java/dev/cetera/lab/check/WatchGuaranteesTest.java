@@ -16,6 +16,7 @@ import dev.cetera.api.etcdserverpb.WatchCreateRequest.FilterType;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.lab.history.Watch;
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -376,7 +377,7 @@ class WatchGuaranteesTest {
 
     private static void spoils(
             Function<List<Watch.TimedResponse>, List<Watch.TimedResponse>> change, String... guarantees) {
-        for (long seed = 0; seed < 150; seed++) {
+        for (long seed : Seeds.range(0, 150)) {
             var history = RandomHistory.history(RandomHistory.Profile.SMALL, seed);
             var told = history.watches().getFirst().legs().getFirst().told();
             var spoiled = CorruptedHistory.told(history, 0, 0, change);

@@ -19,6 +19,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,8 +30,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Members are killed, hung and started again under watches, leases and locks: nothing is lost, nothing comes
 /// twice, and no lock is held by two.
@@ -49,14 +51,24 @@ class ClientUnderFaultsTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    @Test
-    void nothingIsLostOrComesTwiceOnOurMembers() throws Exception {
-        tryWith(Program.underTest(), 1);
+    static long[] ceteraSeeds() {
+        return Seeds.of(1);
     }
 
-    @Test
-    void nothingIsLostOrComesTwiceOnEtcdsMembers() throws Exception {
-        tryWith(Program.etcd(), 2);
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("ceteraSeeds")
+    void nothingIsLostOrComesTwiceOnOurMembers(long seed) throws Exception {
+        tryWith(Program.underTest(), seed);
+    }
+
+    static long[] etcdSeeds() {
+        return Seeds.of(2);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("etcdSeeds")
+    void nothingIsLostOrComesTwiceOnEtcdsMembers(long seed) throws Exception {
+        tryWith(Program.etcd(), seed);
     }
 
     private void tryWith(Program program, long seed) throws Exception {

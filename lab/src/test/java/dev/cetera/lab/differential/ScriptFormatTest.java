@@ -9,6 +9,7 @@ import dev.cetera.lab.differential.Step.Call;
 import dev.cetera.lab.differential.Step.Launch;
 import dev.cetera.lab.differential.Step.Mode;
 import dev.cetera.lab.differential.Step.Operation;
+import dev.cetera.testkit.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,7 +42,7 @@ class ScriptFormatTest {
     @Test
     void generatedScriptsSurviveARoundTrip() {
         for (Release release : Release.ALL) {
-            for (long seed = 0; seed < 6; seed++) {
+            for (long seed : Seeds.range(0, 6)) {
                 Script script = HistoryGenerator.generate(release, seed);
                 assertThat(ScriptFormat.parse(ScriptFormat.print(script))).isEqualTo(script);
             }

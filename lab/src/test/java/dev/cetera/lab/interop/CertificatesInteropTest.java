@@ -6,6 +6,7 @@ import com.google.gson.Gson;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.ChainGenerator.Chain;
 import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.Seeds;
 import dev.cetera.x509.CertificateVerifier;
 import dev.cetera.x509.VerificationException;
 import java.nio.file.Files;
@@ -34,12 +35,13 @@ class CertificatesInteropTest {
 
     @Test
     void chainsGetTheVerdictOfGo() throws Exception {
+        long[] seeds = Seeds.range(0, CHAINS);
         var generator = new ChainGenerator();
         var ours = new ArrayList<String>();
         var requests = evidence.directory().resolve("chains.json");
         var gson = new Gson();
         try (var out = Files.newBufferedWriter(requests)) {
-            for (int seed = 0; seed < CHAINS; seed++) {
+            for (long seed : seeds) {
                 var chain = generator.generate(seed);
                 ours.add(verdict(chain));
                 var request = Map.of(
@@ -57,12 +59,11 @@ class CertificatesInteropTest {
             go = lines.lines().toList();
         }
 
-        assertThat(go).hasSize(CHAINS);
+        assertThat(go).hasSize(seeds.length);
         var differences = new ArrayList<String>();
-        for (int seed = 0; seed < CHAINS; seed++) {
-            if (go.get(seed).equals(OK) != ours.get(seed).equals(OK)
-                    && !go.get(seed).contains(COMMON_NAME_ONLY)) {
-                differences.add("seed " + seed + ": Go: " + go.get(seed) + "; ours: " + ours.get(seed) + "\n");
+        for (int i = 0; i < seeds.length; i++) {
+            if (go.get(i).equals(OK) != ours.get(i).equals(OK) && !go.get(i).contains(COMMON_NAME_ONLY)) {
+                differences.add("seed " + seeds[i] + ": Go: " + go.get(i) + "; ours: " + ours.get(i) + "\n");
             }
         }
         assertThat(differences).isEmpty();

@@ -23,6 +23,7 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
+import dev.cetera.testkit.Seeds;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -214,7 +215,7 @@ class StateTest {
 
     @Test
     void theTreeAgreesWithAMap() {
-        for (long seed = 0; seed < 200; seed++) {
+        for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var tree = SortedTree.<Integer, Integer>empty(Integer::compare);
             var map = new TreeMap<Integer, Integer>();

@@ -3,6 +3,7 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.workload.OperationKind;
+import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -14,9 +15,6 @@ import org.junit.jupiter.api.Test;
 
 @Order(7)
 class ClusterSimulationTest {
-    /// As in [SimulationTest].
-    private static final long FIRST_SEED = Long.getLong("test.seed", 0);
-
     private static final int SEEDS = Integer.getInteger("cetera.cluster.seeds", 80);
 
     @BeforeAll
@@ -89,7 +87,7 @@ class ClusterSimulationTest {
     }
 
     private static List<Report> run(int members, int seeds) {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + seeds)
+        return LongStream.of(Seeds.range(0, seeds))
                 .parallel()
                 .mapToObj(seed -> ClusterSimulation.run(seed, members))
                 .toList();

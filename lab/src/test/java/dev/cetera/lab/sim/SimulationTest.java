@@ -3,6 +3,7 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.testkit.Seeds;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -11,10 +12,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 class SimulationTest {
-    /// Every run takes fresh seeds with `-Dtest.seed=N`; without it always the same ones, so that a red build
-    /// stays red.
-    private static final long FIRST_SEED = Long.getLong("test.seed", 0);
-
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 4_000);
     private static final int FILES = 60;
     private static final int SEEDS_TO_NOTICE = 400;
@@ -26,7 +23,7 @@ class SimulationTest {
 
     @Test
     void everythingAcknowledgedSurvivesEveryCrash() {
-        int crashes = LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS)
+        int crashes = LongStream.of(Seeds.range(0, SEEDS))
                 .parallel()
                 .mapToInt(seed -> Simulation.run(seed).crashes())
                 .sum();
@@ -35,7 +32,7 @@ class SimulationTest {
 
     @Test
     void aFileHoldsWhatWasCommittedAndNotMuchMore() {
-        LongStream.range(FIRST_SEED, FIRST_SEED + FILES).parallel().forEach(FileSimulation::run);
+        LongStream.of(Seeds.range(0, FILES)).parallel().forEach(FileSimulation::run);
     }
 
     @Test

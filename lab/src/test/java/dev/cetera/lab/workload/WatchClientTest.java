@@ -9,6 +9,7 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Watch;
 import dev.cetera.lab.history.Watch.End;
+import dev.cetera.testkit.Seeds;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ class WatchClientTest {
     @Test
     void aWatchIsToldOfEachEventOnceWhateverBreaks() {
         int broken = 0;
-        for (long seed = 0; seed < 8; seed++) {
+        for (long seed : Seeds.range(0, 8)) {
             var cluster = clusterWithTroubles(seed);
             assertThat(cluster.workload.isSettled()).isTrue();
             for (var watch : cluster.history().watches()) {

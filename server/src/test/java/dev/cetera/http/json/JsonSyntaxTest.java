@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.Random;
@@ -74,7 +75,7 @@ final class JsonSyntaxTest {
     @Test
     void itTakesWhatAnotherReaderTakes() {
         int taken = 0;
-        for (int seed = 0; seed < 30_000; seed++) {
+        for (long seed : Seeds.range(0, 30_000)) {
             var random = new Random(seed);
             var text = new StringBuilder(SOUND);
             for (int i = random.nextInt(3); i >= 0; i--) {

@@ -16,6 +16,7 @@ import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.testkit.Seeds;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
@@ -195,7 +196,7 @@ final class RequestReaderTest {
 
     @Test
     void whatIsWrittenReadsTheSameAgain() throws MalformedRequestException {
-        for (int seed = 0; seed < 300; seed++) {
+        for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
             var message = someRange(random);
             var out = Unpooled.buffer();

@@ -15,6 +15,7 @@ import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec;
 import dev.cetera.raftpb.MessageCodec.Decoded;
+import dev.cetera.testkit.Seeds;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -115,7 +116,7 @@ final class FramesTest {
 
     @Test
     void streamsComeOutAsTheyWentInHoweverTheyAreCut() throws MalformedException {
-        for (long seed = 0; seed < 200; seed++) {
+        for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var kind = random.nextBoolean() ? StreamType.MESSAGE : StreamType.APPEND;
             var messages = appendsOfOneLeader(random);

@@ -6,6 +6,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,14 +18,14 @@ import java.util.Objects;
 import java.util.Random;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Sends the same requests to etcd 3.3 and to Cetera, and compares statuses, headers and bodies.
 @Tag("interop")
 final class V2ResponsesInteropTest {
-    private static final long SEED = 2;
 
     private static final int GENERATED = 800;
 
@@ -34,10 +35,15 @@ final class V2ResponsesInteropTest {
     @TempDir
     private Path dir;
 
-    @Test
+    static long[] seeds() {
+        return Seeds.of(2);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void responsesAreThoseOfEtcd() throws Exception {
-        var lines = script();
+    void responsesAreThoseOfEtcd(long seed) throws Exception {
+        var lines = script(seed);
         try (var member = Member.in(dir, "m1")) {
             var expected = transcript(member, Program.etcd("3.3"), lines);
             Files.move(member.dataDir(), dir.resolve("etcd-data"));
@@ -66,9 +72,9 @@ final class V2ResponsesInteropTest {
         }
     }
 
-    private static List<String> script() throws IOException {
+    private static List<String> script(long seed) throws IOException {
         try (var in = Objects.requireNonNull(V2ResponsesInteropTest.class.getResourceAsStream("requests.txt"))) {
-            var random = new Random(SEED);
+            var random = new Random(seed);
             var lines = new ArrayList<String>();
             for (var line : new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
