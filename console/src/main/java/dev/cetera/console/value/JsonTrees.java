@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,7 @@ final class JsonTrees {
                 return null;
             }
             var tree = JsonParser.parseReader(reader);
-            boolean wellFormed = text.getBytes(UTF_8).length == bytes.length;
+            boolean wellFormed = Arrays.equals(text.getBytes(UTF_8), bytes);
             return wellFormed && reader.peek() == JsonToken.END_DOCUMENT ? tree : null;
         } catch (IOException | JsonParseException e) {
             return null;

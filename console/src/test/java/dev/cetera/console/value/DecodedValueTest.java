@@ -110,6 +110,14 @@ class DecodedValueTest {
         assertThat(value.render(Format.JSON, LIMIT).text()).contains("owner");
     }
 
+    /// The three bytes decode to one replacement character, which also takes three bytes.
+    @Test
+    void truncatedUtf8IsNotJson() {
+        byte[] value = {'[', '"', (byte) 0xf0, (byte) 0x9f, (byte) 0x98, '"', ']'};
+        assertThat(new DecodedValue(value).formats()).containsExactly(Format.HEX, Format.TEXT);
+        assertThat(of("[\"" + Character.toString(0xfffd) + "\"]").formats()).startsWith(Format.JSON);
+    }
+
     @Test
     void theBestFormatComesFirst() {
         assertThat(of("a: 1\nb: 2\n").formats()).containsExactly(Format.YAML, Format.TEXT, Format.HEX);
