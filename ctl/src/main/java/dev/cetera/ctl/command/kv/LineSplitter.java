@@ -7,6 +7,7 @@ import dev.cetera.golang.RawText;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -96,16 +97,22 @@ final class LineSplitter {
         if (at + digits > text.length()) {
             return false;
         }
-        try {
-            int value = Integer.parseUnsignedInt(text, at, at + digits, radix);
-            if (digits < 4) {
-                bytes.write(value);
-                return true;
+        long value = 0;
+        for (int i = at; i < at + digits; i++) {
+            char digit = text.charAt(i);
+            if (!HexFormat.isHexDigit(digit) || HexFormat.fromHexDigit(digit) >= radix) {
+                return false;
             }
-            bytes.writeBytes(Character.toString(value).getBytes(StandardCharsets.UTF_8));
-            return true;
-        } catch (IllegalArgumentException e) {
-            return false; // invalid digits or code point
+            value = value * radix + HexFormat.fromHexDigit(digit);
         }
+        if (digits < 4) {
+            bytes.write((int) value);
+            return true;
+        }
+        if (value > Character.MAX_CODE_POINT || Character.getType((int) value) == Character.SURROGATE) {
+            return false;
+        }
+        bytes.writeBytes(Character.toString((int) value).getBytes(StandardCharsets.UTF_8));
+        return true;
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.ctl.session.CommandException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class TypedLinesTest {
@@ -18,6 +19,20 @@ class TypedLinesTest {
     void aWordInQuotesMayBeLong() throws CommandException {
         var value = "a".repeat(1_000_000);
         assertThat(LineSplitter.of("put k \"" + value + "\\n\"")).containsExactly("put", "k", value + "\n");
+    }
+
+    @Test
+    void numericEscapesAreDecoded() throws CommandException {
+        assertThat(LineSplitter.of("\"\\x4a\\112\\u4E16\\U0001f600\"")).containsExactly("JJ世😀");
+    }
+
+    @Test
+    void escapesThatGoRejectsAreInvalid() {
+        var escapes = List.of("x+1", "x-1", "u+041", "U+0000041", "x４１", "ud800", "U0000dfff", "U00110000", "108");
+        for (var escape : escapes) {
+            assertThatThrownBy(() -> LineSplitter.of("\"\\" + escape + "\""), "%s", escape)
+                    .hasMessage("invalid syntax");
+        }
     }
 
     @Test
