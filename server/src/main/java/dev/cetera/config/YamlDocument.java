@@ -92,6 +92,9 @@ final class YamlDocument {
             throw new BadFile("error converting YAML to JSON: yaml: " + at.orElse("") + bad.getProblem());
         } catch (YamlEngineException bad) {
             throw new BadFile("error converting YAML to JSON: yaml: " + bad.getMessage());
+        } catch (NumberFormatException bad) {
+            // The library's scanner throws this, for example when the text ends inside an escape sequence.
+            throw new BadFile("error converting YAML to JSON: yaml: invalid escape sequence");
         }
     }
 

@@ -41,6 +41,11 @@ final class ConfigFileTest {
     }
 
     @Test
+    void aTruncatedEscapeIsAYamlError() throws IOException {
+        assertThat(read("name: \"\\x").toString()).contains("yaml: invalid escape sequence");
+    }
+
+    @Test
     void theSampleSaysWhatTheDefaultsAre() {
         var file = (Outcome.Run) CommandLine.read(List.of("--config-file", sample().toString()), Map.of());
         var flags = (Outcome.Run) CommandLine.read(List.of(), Map.of());

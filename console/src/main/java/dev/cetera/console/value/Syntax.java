@@ -121,6 +121,9 @@ public enum Syntax {
             return e.getProblem() + position(e.getProblemMark());
         } catch (YamlEngineException e) {
             return e.getMessage();
+        } catch (NumberFormatException e) {
+            // The library's scanner throws this, for example when the text ends inside an escape sequence.
+            return "invalid escape sequence";
         }
     }
 

@@ -27,6 +27,12 @@ class SyntaxTest {
     }
 
     @Test
+    void aBrokenYamlEscapeIsASyntaxError() {
+        assertThat(Syntax.YAML.findError("a: \"\\x")).isEqualTo("invalid escape sequence");
+        assertThat(Syntax.YAML.findError("a: \"\\Uffffffff\"")).isNotNull();
+    }
+
+    @Test
     void yamlMayHaveTagsAliasesAndSeveralDocuments() {
         assertThat(Syntax.YAML.findError("a: !Ref x\nb: &b [*b]\n---\na: 1\n")).isNull();
         assertThat(Syntax.YAML.findError("a: 1\n b: 2")).contains("line 2");
