@@ -23,7 +23,8 @@ public record MemberMetrics(List<Sample> samples) {
                 return Optional.empty();
             }
             var labels = Objects.requireNonNullElse(found.group(2), "");
-            return Optional.of(new Sample(found.group(1), labels, Double.parseDouble(found.group(3))));
+            double value = Double.parseDouble(found.group(3));
+            return Double.isFinite(value) ? Optional.of(new Sample(found.group(1), labels, value)) : Optional.empty();
         }
     }
 

@@ -3,6 +3,7 @@ package dev.cetera.console.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.cetera.prometheus.MemberMetrics;
 import org.junit.jupiter.api.Test;
 
 class MetricsSampleTest {
@@ -18,6 +19,12 @@ class MetricsSampleTest {
                 unrelated NaN
                 """.formatted(requests, fast, all, all);
         return new MetricsSample(millis, text.lines().iterator());
+    }
+
+    @Test
+    void aValueThatOverflowsIsSkipped() {
+        assertThat(MemberMetrics.parse("a 1e999\nb 1e9\n", "").samples())
+                .containsExactly(new MemberMetrics.Sample("b", "", 1e9));
     }
 
     @Test
