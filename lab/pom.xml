@@ -105,6 +105,13 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
+    <!-- Runs in the JVMs that `bin/lab fuzz` starts. Its jar relocates the libraries that it bundles. -->
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer</artifactId>
+      <version>0.30.0</version>
+      <scope>runtime</scope>
+    </dependency>
     <!-- The benches beside the hot classes, and what runs them. -->
     <dependency>
       <groupId>org.openjdk.jmh</groupId>

@@ -9,6 +9,12 @@ import java.io.StringWriter;
 /// @param text the details, such as a stack trace
 record Finding(String kind, String text) {
     private static final String LAB_PACKAGE = "dev.cetera.lab.";
+    private static final String MEMORY = "memory";
+    private static final String SLOW = "slow";
+
+    boolean isOverBudget() {
+        return kind.equals(MEMORY) || kind.equals(SLOW);
+    }
 
     static Finding thrown(Throwable thrown) {
         var text = new StringWriter();
@@ -16,7 +22,7 @@ record Finding(String kind, String text) {
         return new Finding(thrown.getClass().getSimpleName() + " at " + location(thrown), text.toString());
     }
 
-    /// Returns the innermost product method on the stack trace, or the innermost lab method if there is none.
+    /// Returns the innermost product method on the stack trace, or else the line of the lab's failed check.
     private static String location(Throwable thrown) {
         for (var frame : thrown.getStackTrace()) {
             if (frame.getClassName().startsWith("dev.cetera.")
@@ -25,8 +31,9 @@ record Finding(String kind, String text) {
             }
         }
         for (var frame : thrown.getStackTrace()) {
-            if (frame.getClassName().startsWith(LAB_PACKAGE)) {
-                return frame.getClassName() + "." + frame.getMethodName();
+            if (frame.getClassName().startsWith(LAB_PACKAGE)
+                    && !frame.getMethodName().equals("require")) {
+                return frame.getClassName() + "." + frame.getMethodName() + ":" + frame.getLineNumber();
             }
         }
         return "nowhere";
@@ -43,11 +50,11 @@ record Finding(String kind, String text) {
 
     static Finding memory(long allocated, long allowed, int length) {
         return new Finding(
-                "memory",
+                MEMORY,
                 "allocated " + allocated + " bytes for an input of " + length + " bytes, allowed are " + allowed);
     }
 
     static Finding slow(long millis, int length) {
-        return new Finding("slow", "took " + millis + " ms of processor time for an input of " + length + " bytes");
+        return new Finding(SLOW, "took " + millis + " ms of processor time for an input of " + length + " bytes");
     }
 }

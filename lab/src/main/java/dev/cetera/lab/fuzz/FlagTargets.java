@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /// Fuzz targets for the command line, the environment and the configuration file, whose values are parsed by Go's
 /// rules.
@@ -44,6 +45,9 @@ final class FlagTargets {
             "%",
             "",
             ",");
+
+    /// The flag and the variable that would make the `flags` target read an arbitrary file.
+    private static final Pattern CONFIG_FILE = Pattern.compile("config-file|CONFIG_FILE");
 
     private FlagTargets() {}
 
@@ -79,6 +83,9 @@ final class FlagTargets {
                     var arguments = new ArrayList<String>();
                     var environment = new HashMap<String, String>();
                     for (var line : new String(input, UTF_8).split("\n", -1)) {
+                        if (CONFIG_FILE.matcher(line).find()) {
+                            continue;
+                        }
                         int equals = line.indexOf('=');
                         if (line.startsWith("ETCD_") && equals > 0) {
                             environment.put(line.substring(0, equals), line.substring(equals + 1));

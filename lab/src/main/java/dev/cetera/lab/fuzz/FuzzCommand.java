@@ -5,13 +5,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.ToIntFunction;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -24,23 +25,25 @@ import picocli.CommandLine.Spec;
 /// The `bin/lab fuzz` command.
 @Command(
         name = "fuzz",
-        description = "Runs a coverage-guided fuzzer against every parser of external input and saves the inputs"
-                + " that expose bugs.",
+        description = "Runs Jazzer against every parser of external input and saves the inputs that expose bugs.",
         mixinStandardHelpOptions = true)
 public final class FuzzCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Option(names = "--target", description = "Fuzz only this target (default: all, in sequence).")
+    @Option(names = "--target", description = "Fuzz only this target (default: all).")
     private @Nullable String target;
 
     @Option(names = "--minutes", description = "Total minutes, divided among the targets (default: ${DEFAULT-VALUE}).")
     private double minutes = 10;
 
-    @Option(names = "--seed", description = "Random seed (default: random).")
-    private @Nullable Long seed;
+    @Option(names = "--jobs", description = "Targets to fuzz at the same time (default: ${DEFAULT-VALUE}).")
+    private int jobs = 1;
 
-    @Option(names = "--evidence", description = "Directory for failing inputs (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seed", description = "Random seed (default: random).")
+    private int seed = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
+
+    @Option(names = "--evidence", description = "Directory for findings and logs (default: ${DEFAULT-VALUE}).")
     private Path evidence = Path.of("fuzz-evidence");
 
     @Option(names = "--corpus", description = "Directory with one subdirectory of additional seed inputs per target.")
@@ -53,7 +56,7 @@ public final class FuzzCommand implements Callable<Integer> {
     private boolean list;
 
     @Override
-    public Integer call() throws ReflectiveOperationException, IOException, InterruptedException {
+    public Integer call() throws IOException, InterruptedException {
         // Parsers may log every input that they reject.
         Logger.getLogger("").setLevel(Level.OFF);
         if (list) {
@@ -66,40 +69,58 @@ public final class FuzzCommand implements Callable<Integer> {
         if (!(minutes > 0)) {
             throw usageError("--minutes=" + minutes + " is not positive");
         }
+        if (jobs < 1) {
+            throw usageError("--jobs=" + jobs + " is not positive");
+        }
+        if (seed < 1) {
+            throw usageError("--seed=" + seed + " is not positive");
+        }
+        if (corpus != null && !Files.isDirectory(corpus)) {
+            throw usageError("--corpus=" + corpus + " is not a directory");
+        }
         if (replay != null) {
             return replay(replay);
         }
-        long first = seed != null ? seed : ThreadLocalRandom.current().nextLong(1L << 40);
-        System.out.println("seed " + first);
-        int bugs = 0;
-        var names = target != null ? List.of(target) : Targets.names();
-        for (var name : names) {
-            var arguments = new ArrayList<>(List.of(
-                    name,
-                    Long.toString((long) (minutes * 60_000 / names.size())),
-                    Long.toString(first),
-                    evidence.toString()));
-            if (corpus != null && Files.isDirectory(corpus.resolve(name))) {
-                arguments.add(corpus.resolve(name).toString());
+        System.out.println("seed " + seed);
+        int findings = fuzz(target != null ? List.of(target) : Targets.names());
+        System.out.println(findings == 0 ? "no findings" : findings + " findings, see " + evidence);
+        return findings == 0 ? 0 : 1;
+    }
+
+    /// Fuzzes the targets and returns the number of findings. A target that cannot run does not stop the
+    /// others.
+    private int fuzz(List<String> names) throws IOException, InterruptedException {
+        var timePerTarget = Duration.ofMillis((long) (minutes * 60_000 / Math.ceilDiv(names.size(), jobs)));
+        var tasks = names.stream()
+                .<Callable<Integer>>map(name -> () -> fuzz(name, timePerTarget))
+                .toList();
+        int findings = 0;
+        try (var pool = Executors.newFixedThreadPool(jobs)) {
+            for (var task : pool.invokeAll(tasks)) {
+                findings += task.get();
             }
-            bugs += fuzz(arguments);
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
         }
-        System.out.println(bugs == 0 ? "no bugs found" : bugs + " bugs found, see " + evidence);
-        return bugs == 0 ? 0 : 1;
+        return findings;
+    }
+
+    private int fuzz(String name, Duration time) throws IOException, InterruptedException {
+        var extra = corpus != null && Files.isDirectory(corpus.resolve(name)) ? corpus.resolve(name) : null;
+        var run = new JazzerRun(Targets.named(name), Harness.class, evidence.resolve(name), extra);
+        var result = run.run(time, seed);
+        var report = new StringBuilder(name + ": " + result.summary());
+        for (var file : result.findings()) {
+            var details = Path.of(file + ".txt");
+            report.append("\n  BUG, see ").append(Files.exists(details) ? details : run.log());
+            report.append("\n    replay: bin/lab fuzz --target " + name + " --replay " + file);
+        }
+        System.out.println(report);
+        return result.findings().size();
     }
 
     private ParameterException usageError(String message) {
-        return new ParameterException(java.util.Objects.requireNonNull(spec).commandLine(), message);
-    }
-
-    /// Fuzzes one target in a new class loader, so that targets share no static state. Returns the number of bugs
-    /// found.
-    @SuppressWarnings("unchecked") // the class has another loader, but implements a JDK interface
-    private static int fuzz(List<String> arguments) throws ReflectiveOperationException {
-        var loader = new InstrumentedClasses(FuzzCommand.class.getClassLoader());
-        var constructor = loader.loadClass(FuzzSession.class.getName()).getDeclaredConstructor();
-        constructor.setAccessible(true);
-        return ((ToIntFunction<List<String>>) constructor.newInstance()).applyAsInt(arguments);
+        return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
     }
 
     private int replay(Path input) throws IOException, InterruptedException {
@@ -107,19 +128,23 @@ public final class FuzzCommand implements Callable<Integer> {
         if (name == null) {
             throw usageError("--replay needs --target");
         }
-        var verdict =
-                judge(() -> Targets.named(name), Files.readAllBytes(input), Duration.ofMillis(FuzzSession.HANG_MILLIS));
+        var verdict = judge(() -> Targets.named(name), Files.readAllBytes(input), JazzerRun.HANG);
         System.out.println(verdict);
         return verdict instanceof Verdict.Broken ? 1 : 0;
     }
 
     /// Runs a new target on its seeds and then on `input`. Uses a separate thread, because either step may hang.
-    static Verdict judge(Targets.Factory target, byte[] input, Duration timeout) throws InterruptedException {
+    static Verdict judge(Targets.Factory factory, byte[] input, Duration timeout) throws InterruptedException {
         var task = new FutureTask<Verdict>(() -> {
-            var reader = target.make();
-            var oracle = new Oracle();
-            oracle.warmUp(reader);
-            return oracle.judge(reader, input);
+            var target = factory.make();
+            Oracle.warmUp(target);
+            var verdicts = Recipes.expand(target, input).stream()
+                    .map(expanded -> Oracle.judge(target, expanded))
+                    .toList();
+            return verdicts.stream()
+                    .filter(Verdict.Broken.class::isInstance)
+                    .findFirst()
+                    .orElse(verdicts.getFirst());
         });
         var thread = Thread.ofPlatform().daemon().start(task);
         if (!thread.join(timeout)) {

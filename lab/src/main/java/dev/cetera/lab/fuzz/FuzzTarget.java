@@ -10,8 +10,8 @@ import java.util.function.UnaryOperator;
 /// @param seeds the valid inputs that mutation starts from
 /// @param reader parses one input and checks the result
 /// @param refusals the exceptions that signal invalid input; any other exception is a bug
-/// @param mutations the format-aware mutations, used in addition to the generic ones
-/// @param repair recomputes checksums after a mutation; applied to half of the inputs
+/// @param mutations the format-aware mutations, which [Recipes] apply
+/// @param repair recomputes checksums after a mutation; an input runs both with and without the repair
 /// @param budget the resource limits for one input
 public record FuzzTarget(
         String name,
@@ -25,8 +25,7 @@ public record FuzzTarget(
     /// The code under test.
     @FunctionalInterface
     public interface Reader {
-        /// Parses the input and returns one of a small set of result labels. The fuzzer keeps an input that
-        /// yields a new label.
+        /// Parses the input and returns a label for the result, which a replay prints.
         ///
         /// @throws Exception one of the target's `refusals`, if the input is invalid
         /// @throws AssertionError if an accepted input yields an inconsistent result

@@ -6,7 +6,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Random;
 
-/// Format-agnostic mutations: bit flips, edits of byte ranges, and boundary values.
+/// Bit flips, edits of byte ranges, and boundary values. The format-aware mutations apply them to a field's
+/// bytes.
 final class Havoc implements Mutation {
     static final Havoc ONCE = new Havoc();
 

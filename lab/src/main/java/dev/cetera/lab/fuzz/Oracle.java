@@ -2,33 +2,38 @@ package dev.cetera.lab.fuzz;
 
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
-import java.util.Locale;
 
-/// Runs a target on one input and classifies the outcome. Confined to one thread, whose allocation and CPU time it
-/// measures.
+/// Runs a target on one input and classifies the outcome. It measures the calling thread's allocation and CPU
+/// time. Stateless.
 final class Oracle {
     /// The outcome of one input.
     sealed interface Verdict {
         /// The input was accepted.
         ///
-        /// @param shape the result label that the reader returned
-        record Accepted(String shape) implements Verdict {}
+        /// @param label the result label that the reader returned
+        record Accepted(String label) implements Verdict {}
 
         /// The input was rejected with an expected exception.
-        ///
-        /// @param shape the exception's type and message, with input-specific details masked
-        record Refused(String shape) implements Verdict {}
+        record Refused(String error) implements Verdict {}
 
         record Broken(Finding finding) implements Verdict {}
     }
 
-    private static final int SHAPE_LENGTH = 80;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    private Oracle() {}
+
+    /// Checks a property of a target's result.
+    static void require(boolean condition, String violation) {
+        if (!condition) {
+            throw new AssertionError(violation);
+        }
+    }
 
     /// Runs the target's seeds, so that class loading is not charged to any input.
     ///
     /// @throws AssertionError if a seed is not accepted
-    void warmUp(FuzzTarget target) {
+    static void warmUp(FuzzTarget target) {
         for (byte[] seed : target.seeds()) {
             if (!(read(target, seed) instanceof Verdict.Accepted)) {
                 var verdict = read(target, seed);
@@ -37,7 +42,16 @@ final class Oracle {
         }
     }
 
-    Verdict judge(FuzzTarget target, byte[] input) {
+    /// Runs one input. An input that exceeds its budget is measured again, because the first run on a new path
+    /// also loads and instruments classes.
+    static Verdict judge(FuzzTarget target, byte[] input) {
+        var verdict = measure(target, input);
+        return verdict instanceof Verdict.Broken(var finding) && finding.isOverBudget()
+                ? measure(target, input)
+                : verdict;
+    }
+
+    private static Verdict measure(FuzzTarget target, byte[] input) {
         long cpuBefore = THREADS.getCurrentThreadCpuTime();
         long allocatedBefore = THREADS.getCurrentThreadAllocatedBytes();
         var verdict = read(target, input.clone());
@@ -61,17 +75,8 @@ final class Oracle {
             return new Verdict.Accepted(target.reader().read(input));
         } catch (Throwable thrown) { // every throwable, including errors, maps to a verdict
             return target.isRefusal(thrown)
-                    ? new Verdict.Refused(shape(thrown))
+                    ? new Verdict.Refused(thrown.toString())
                     : new Verdict.Broken(Finding.thrown(thrown));
         }
-    }
-
-    private static String shape(Throwable refusal) {
-        var message = String.valueOf(refusal.getMessage())
-                .replaceAll("\"[^\"]*\"|'[^']*'", "TEXT")
-                .replaceAll("[^\\x20-\\x7e]", "?")
-                .replaceAll("[0-9]+", "N");
-        return refusal.getClass().getSimpleName().toLowerCase(Locale.ROOT) + " "
-                + message.substring(0, Math.min(SHAPE_LENGTH, message.length()));
     }
 }

@@ -1,5 +1,7 @@
 package dev.cetera.lab.fuzz;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.CredentialProviders;
@@ -121,8 +123,13 @@ final class StateMachineFixture implements Closeable {
         byte[] tree = machine.saveLegacy();
         var restoredV2Store = new V2Store();
         restoredV2Store.recover(tree);
+        // As in etcd, saving replaces each invalid UTF-8 byte with an escaped U+FFFD.
+        if (new String(tree, UTF_8).contains("\\ufffd")) {
+            tree = restoredV2Store.save();
+            restoredV2Store.recover(tree);
+        }
         if (!Arrays.equals(restoredV2Store.save(), tree)) {
-            throw new AssertionError("the legacy tree does not come back");
+            throw new AssertionError("the v2 store changes when it is saved and recovered");
         }
         var restoredMembers = new Members(restoredV2Store);
         restoredMembers.load();

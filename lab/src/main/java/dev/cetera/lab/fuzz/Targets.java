@@ -34,6 +34,18 @@ final class Targets {
         ALL.put("v2-form", V2Targets::form);
         ALL.put("flags", FlagTargets::flags);
         ALL.put("config-file", FlagTargets::file);
+        ALL.put("ctl-arguments", CtlTargets::arguments);
+        ALL.put("ctl-txn", CtlTargets::txn);
+        ALL.put("console-value", ConsoleTargets::value);
+        ALL.put("console-kubernetes", ConsoleTargets::kubernetes);
+        ALL.put("console-editor", ConsoleTargets::editor);
+        ALL.put("console-import", ConsoleTargets::importFile);
+        ALL.put("metrics", TextTargets::metrics);
+        ALL.put("go-values", TextTargets::goValues);
+        ALL.put("token", CredentialTargets::token);
+        ALL.put("certificate", CredentialTargets::certificate);
+        ALL.put("pem", CredentialTargets::pem);
+        ALL.put("client-hello", CredentialTargets::clientHello);
     }
 
     private Targets() {}

@@ -1,5 +1,6 @@
 package dev.cetera.lab.fuzz;
 
+import static dev.cetera.lab.fuzz.Oracle.require;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -139,12 +140,6 @@ final class V2Targets {
                 .map(pair -> pair.length == 1 ? "" : URLDecoder.decode(pair[1], ISO_8859_1))
                 .ifPresent(value ->
                         require(proposed.getValBytes().toString(ISO_8859_1).equals(value), "another value was stored"));
-    }
-
-    private static void require(boolean condition, String violation) {
-        if (!condition) {
-            throw new AssertionError(violation);
-        }
     }
 
     private static Node node(Backend backend) {

@@ -8,11 +8,9 @@ import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
+import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -22,18 +20,18 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 
-/// Every target reads its corpus and some mutations. The folders of the corpus lie beside this class: each
-/// file once showed a bug, or is as extreme as one can think of.
+/// Runs every target, without Jazzer, on its corpus and on a fixed series of recipes. The corpus is in this
+/// package's resources; each file is a reproducer or an extreme input.
 final class FuzzTest {
-    /// As many as a few seconds allow.
-    private static final Map<String, Integer> INPUTS = Map.ofEntries(
-            Map.entry("wal", 500),
-            Map.entry("snap", 1_500),
+    /// The number of recipes per target: as many as a few seconds allow.
+    private static final Map<String, Integer> RECIPES = Map.ofEntries(
+            Map.entry("wal", 300),
+            Map.entry("snap", 1_000),
             Map.entry("v2-tree", 800),
-            Map.entry("bolt", 600),
+            Map.entry("bolt", 500),
             Map.entry("database", 150),
             Map.entry("received-database", 250),
-            Map.entry("backup-log", 1_000),
+            Map.entry("backup-log", 800),
             Map.entry("entries", 250),
             Map.entry("message", 8_000),
             Map.entry("message-stream", 2_500),
@@ -44,7 +42,19 @@ final class FuzzTest {
             Map.entry("gateway-json", 200),
             Map.entry("v2-form", 300),
             Map.entry("flags", 3_000),
-            Map.entry("config-file", 1_000));
+            Map.entry("config-file", 1_000),
+            Map.entry("ctl-arguments", 300),
+            Map.entry("ctl-txn", 300),
+            Map.entry("console-value", 300),
+            Map.entry("console-kubernetes", 300),
+            Map.entry("console-editor", 300),
+            Map.entry("console-import", 300),
+            Map.entry("metrics", 300),
+            Map.entry("go-values", 300),
+            Map.entry("token", 300),
+            Map.entry("certificate", 100),
+            Map.entry("pem", 300),
+            Map.entry("client-hello", 300));
 
     private static final Logger ROOT = Logger.getLogger("");
     private static final Level LEVEL = Objects.requireNonNull(ROOT.getLevel());
@@ -70,7 +80,7 @@ final class FuzzTest {
 
     /// The files of the corpus, and files of real members where a target can begin with one.
     private static Map<String, byte[]> corpus(String target) throws IOException {
-        var inputs = new java.util.TreeMap<String, byte[]>();
+        var inputs = new TreeMap<String, byte[]>();
         try (var files = Files.list(resources(target))) {
             for (var file : files.toList()) {
                 inputs.put(file.getFileName().toString(), Files.readAllBytes(file));
@@ -96,37 +106,27 @@ final class FuzzTest {
 
     @TestFactory
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    Stream<DynamicTest> whatNobodyShouldSendIsTakenOrRefused() {
-        return Targets.names().stream().map(name -> dynamicTest(name, () -> hunt(name)));
+    Stream<DynamicTest> everyInputIsAcceptedOrRefused() {
+        return Targets.names().stream().map(name -> dynamicTest(name, () -> replay(name)));
     }
 
-    private static void hunt(String name) throws IOException {
+    private static void replay(String name) throws IOException {
         var target = Targets.named(name);
-        var fuzzLoop = FuzzLoop.unguided(target, new Random(name.hashCode()));
-        var bugs = new ArrayList<String>();
-        corpus(name).forEach((file, input) -> note(bugs, file, fuzzLoop, fuzzLoop.take(input)));
-        target.seeds().forEach(seed -> note(bugs, "a seed", fuzzLoop, fuzzLoop.take(seed)));
-        int inputs = INPUTS.getOrDefault(name, 100);
-        for (int i = 0; i < inputs && bugs.isEmpty(); i++) {
-            note(bugs, "input " + i, fuzzLoop, fuzzLoop.step());
+        Oracle.warmUp(target);
+        for (var file : corpus(name).entrySet()) {
+            check(target, file.getKey(), file.getValue());
         }
-        assertThat(bugs).isEmpty();
-        assertThat(fuzzLoop.accepted()).isPositive();
-        assertThat(INPUTS).containsKey(name);
+        assertThat(RECIPES).containsKey(name);
+        for (int i = 0; i < RECIPES.getOrDefault(name, 0); i++) {
+            check(target, "recipe " + i, Recipes.numbered(i % target.seeds().size(), i / target.seeds().size()));
+        }
     }
 
-    private static void note(
-            List<String> bugs,
-            String what,
-            FuzzLoop fuzzLoop,
-            FuzzLoop.@org.jspecify.annotations.Nullable Found found) {
-        if (found != null) {
-            try {
-                var file = Files.createTempFile("fuzz-", ".input");
-                Files.write(file, fuzzLoop.minimized(found));
-                bugs.add(what + ", kept in " + file + ": " + found.finding());
-            } catch (IOException failed) {
-                fail(failed);
+    private static void check(FuzzTarget target, String description, byte[] generated) throws IOException {
+        for (byte[] input : Recipes.expand(target, generated)) {
+            if (Oracle.judge(target, input) instanceof Oracle.Verdict.Broken(var finding)) {
+                var file = Files.write(Files.createTempFile("fuzz-", ".input"), input);
+                fail(description + ", saved as " + file + ": " + finding);
             }
         }
     }

@@ -1,5 +1,4 @@
-/// Runs the fixed corpus and a short series of mutations for every target, and tests that the fuzzer finds planted
-/// bugs.
+/// Replays the corpus of every target, and tests that the oracle and Jazzer find planted bugs.
 @NullMarked
 package dev.cetera.lab.fuzz;
 

@@ -7,10 +7,10 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.golang.GoStrconv;
 
 /// Parses the comparisons of a transaction, such as `mod("key") > "0"`.
-final class CompareParser {
+public final class CompareParser {
     private CompareParser() {}
 
-    static Compare parse(String line) throws CommandException {
+    public static Compare parse(String line) throws CommandException {
         int open = line.indexOf('(');
         if (open < 0) {
             throw invalidInput("malformed comparison: " + line);

@@ -88,7 +88,8 @@ public final class TxnCommand {
         }
     }
 
-    static RequestOp request(String line) throws CommandException, IOException {
+    /// Parses one line of the success or failure requests.
+    public static RequestOp request(String line) throws CommandException, IOException {
         var words = LineSplitter.of(line);
         if (words.size() < 2) {
             throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn compare request: " + line);

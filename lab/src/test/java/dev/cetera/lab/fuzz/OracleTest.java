@@ -1,0 +1,83 @@
+package dev.cetera.lab.fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.fuzz.Oracle.Verdict;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/// Runs the oracle and the replay against readers with planted bugs.
+final class OracleTest {
+    private static final int OVER_BUDGET = 16 << 20;
+
+    private static FuzzTarget target(FuzzTarget.Reader reader) {
+        return FuzzTarget.of("planted", List.of(new byte[] {1}), Set.of(IOException.class), reader);
+    }
+
+    private static Verdict judge(FuzzTarget.Reader reader) {
+        return Oracle.judge(target(reader), new byte[0]);
+    }
+
+    private static Finding finding(Verdict verdict) {
+        return ((Verdict.Broken) verdict).finding();
+    }
+
+    @Test
+    void anUntypedExceptionIsAFinding() {
+        var verdict = judge(input -> "byte " + input[0]);
+
+        assertThat(finding(verdict).kind()).startsWith("ArrayIndexOutOfBoundsException at ");
+    }
+
+    @Test
+    void aTypedExceptionIsARefusal() {
+        var verdict = judge(_ -> {
+            throw new IOException("typed");
+        });
+
+        assertThat(verdict).isInstanceOf(Verdict.Refused.class);
+    }
+
+    @Test
+    void allocationBeyondTheBudgetIsAFinding() {
+        var verdict = judge(input -> "of " + new byte[OVER_BUDGET + input.length].length);
+
+        assertThat(finding(verdict).kind()).isEqualTo("memory");
+    }
+
+    @Test
+    void allocationInTheFirstRunOnlyIsNoFinding() {
+        var size = new AtomicInteger(OVER_BUDGET);
+
+        assertThat(judge(_ -> "of " + new byte[size.getAndSet(0)].length)).isInstanceOf(Verdict.Accepted.class);
+    }
+
+    @Test
+    void aReplayReportsAHang() throws InterruptedException {
+        var target = target(_ -> {
+            TimeUnit.DAYS.sleep(1);
+            return "late";
+        });
+
+        var hang = finding(FuzzCommand.judge(() -> target, new byte[0], Duration.ofSeconds(1)));
+
+        assertThat(hang.kind()).isEqualTo("hang");
+        assertThat(hang.text()).contains("OracleTest");
+    }
+
+    @Test
+    void aRefusedSeedIsAFinding() throws InterruptedException {
+        var target = target(_ -> {
+            throw new IOException("typed");
+        });
+
+        var refusal = finding(FuzzCommand.judge(() -> target, new byte[0], Duration.ofMinutes(1)));
+
+        assertThat(refusal.text()).contains("a seed of planted is not accepted");
+    }
+}
