@@ -1,5 +1,10 @@
 package dev.cetera.heap;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
+
 /// Divides a heap into the budgets of a member or a proxy. No other code reads the maximum heap.
 ///
 /// A fixed budget always has its full size. A pooled budget has a small guaranteed size, and borrows the rest from the
@@ -77,7 +82,7 @@ public record HeapPlan(long heapBytes) {
         /// The queue of one peer stream. Its messages refer to entries of the log and to pending proposals.
         OUTBOUND_MESSAGES(Use.NESTED, 20, 16, 64),
         EVENT_RING(Use.MEMBER, 4, 0, 64),
-        /// The unread events at which no more are sent. A round that is in progress may use the rest of [#EVENTS].
+        /// The unread events at which no more are sent. A round in progress may use the rest of [#EVENTS].
         UNREAD_EVENTS(Use.NESTED, 32),
         /// The events of one revision in a watch response, which are part of [#EVENTS].
         REVISION_EVENTS(Use.NESTED, 32),

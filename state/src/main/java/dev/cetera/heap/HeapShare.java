@@ -1,5 +1,7 @@
 package dev.cetera.heap;
 
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import org.jspecify.annotations.Nullable;
 
 /// The size of one pooled budget: its guarantee, plus what the other budgets leave of a [HeapPool], up to a maximum.
@@ -27,8 +29,8 @@ public final class HeapShare {
         return maxBytes;
     }
 
-    /// Returns the current size. An owner that adds to its usage before it calls this cannot take the same bytes as
-    /// a concurrent owner of another share.
+    /// Returns the current size. An owner that adds to its usage before it calls this cannot take the same
+    /// bytes as a concurrent owner of another share.
     public long limitBytes() {
         var lender = pool;
         if (lender == null) {
