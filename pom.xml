@@ -45,6 +45,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- Whether tests record where each Netty buffer is allocated (docs/testing.md). -->
+    <cetera.leaks.stacks>false</cetera.leaks.stacks>
 
     <grpc.version>1.85.1</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
@@ -252,6 +254,11 @@
             <systemPropertyVariables>
               <!-- A test that hangs fails by its name. Long runs can set another value with -D. -->
               <junit.jupiter.execution.timeout.default>20m</junit.jupiter.execution.timeout.default>
+              <!-- Registers the testkit's NettyLeakExtension, and no extension of a library. -->
+              <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+              <junit.jupiter.extensions.autodetection.include>dev.cetera.testkit.*</junit.jupiter.extensions.autodetection.include>
+              <io.netty.util.LeakPresenceDetector.trackCreationStack>${cetera.leaks.stacks}</io.netty.util.LeakPresenceDetector.trackCreationStack>
+              <io.grpc.netty.shaded.io.netty.util.LeakPresenceDetector.trackCreationStack>${cetera.leaks.stacks}</io.grpc.netty.shaded.io.netty.util.LeakPresenceDetector.trackCreationStack>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>

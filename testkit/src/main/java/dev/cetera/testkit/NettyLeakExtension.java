@@ -66,7 +66,9 @@ public final class NettyLeakExtension implements BeforeAllCallback {
             Await.await("all buffers are released", timeout, () -> COUNTERS.stream()
                     .noneMatch(LeakCounter::hasUnreleased));
         } catch (AssertionError timedOut) {
-            var leak = new AssertionError("Netty buffers leaked in " + classes, timedOut);
+            var leak = new AssertionError(
+                    "Netty buffers leaked in " + classes + "; -Dcetera.leaks.stacks=true shows their allocation",
+                    timedOut);
             for (LeakCounter counter : COUNTERS) {
                 try {
                     counter.checkAndReset();
