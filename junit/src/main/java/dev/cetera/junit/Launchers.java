@@ -153,7 +153,7 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
         command.addAll(JVM_OPTIONS);
         // A killed member's temporary files are then removed with the cluster.
         command.add("-Djava.io.tmpdir=" + directory);
-        command.addAll(List.of("-cp", jars + File.separator + "*", "dev.cetera.embed.Main"));
+        command.addAll(List.of("-cp", jars + File.separator + "*", "dev.cetera.launcher.Main"));
         return command;
     }
 }

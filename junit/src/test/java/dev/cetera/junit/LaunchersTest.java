@@ -30,7 +30,7 @@ class LaunchersTest {
         var java = jdk("own", "25.0.1");
 
         assertThat(command(25, false)).isEmpty();
-        assertThat(command(25, true)).startsWith(java).endsWith("dev.cetera.embed.Main");
+        assertThat(command(25, true)).startsWith(java).endsWith("dev.cetera.launcher.Main");
     }
 
     @Test
