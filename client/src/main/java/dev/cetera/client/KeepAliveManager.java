@@ -192,6 +192,7 @@ final class KeepAliveManager {
         });
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares stream identity
     private void handleClose(StreamCall<?, ?> closedStream) {
         if (stream != closedStream) {
             return;
@@ -230,6 +231,7 @@ final class KeepAliveManager {
         held.remove(lease); // last, so that the next tick retries if the notification ran out of memory
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares stream identity
     private final class ResponseListener implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
         @Override
         public void opened(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> opened, String endpoint) {

@@ -288,6 +288,7 @@ final class WatchMultiplexer {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares stream identity
     private void handleClose(StreamCall<?, ?> closedStream, @Nullable CallFailure failure) {
         if (stream != closedStream) {
             return;
@@ -353,6 +354,7 @@ final class WatchMultiplexer {
                 event.hasPrevKv() ? Optional.of(Protos.keyValue(event.getPrevKv())) : Optional.empty());
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares stream identity
     private final class ResponseListener implements StreamCall.Listener<WatchRequest, WatchResponse> {
         @Override
         public void opened(StreamCall<WatchRequest, WatchResponse> opened, String endpoint) {
