@@ -101,8 +101,8 @@ class V3RegistryTest {
         var missing = "unix://" + dir.resolve("missing");
         try (var service = service();
                 var silent = silent();
-                var registry = registry(missing + ",http://127.0.0.1:" + silent.getLocalPort() + ",http://"
-                        + endpoint(service))) {
+                var registry = registry(
+                        missing + ",http://127.0.0.1:" + silent.getLocalPort() + ",http://" + endpoint(service))) {
             var _ = put(service, "/_etcd/registry/t/_config/size", "3");
 
             assertThat(registry.size()).isEqualTo("3");

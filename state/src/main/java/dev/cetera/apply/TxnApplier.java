@@ -48,7 +48,7 @@ final class TxnApplier {
 
     /// @param budget the memory budget for responses; if it is exhausted, changes are still applied but no response
     ///     is built
-    /// @param features the features of the cluster version, which choose among the errors of a transaction; thread-safe
+    /// @param features those of the cluster version, which choose among the errors of a transaction
     TxnApplier(Lessor lessor, ResponseMemoryBudget budget, Predicate<Feature> features) {
         this.features = features;
         this.lessor = lessor;

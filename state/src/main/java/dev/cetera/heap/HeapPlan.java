@@ -1,9 +1,6 @@
 package dev.cetera.heap;
 
-import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
-import dev.cetera.heap.HeapPool;
-import dev.cetera.heap.HeapShare;
 
 /// Divides a heap into the budgets of a member or a proxy. No other code reads the maximum heap.
 ///

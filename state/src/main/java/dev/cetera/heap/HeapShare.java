@@ -1,7 +1,5 @@
 package dev.cetera.heap;
 
-import dev.cetera.heap.HeapPool;
-import dev.cetera.heap.HeapShare;
 import org.jspecify.annotations.Nullable;
 
 /// The size of one pooled budget: its guarantee, plus what the other budgets leave of a [HeapPool], up to a maximum.

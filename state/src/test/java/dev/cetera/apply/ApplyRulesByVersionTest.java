@@ -176,9 +176,13 @@ class ApplyRulesByVersionTest {
 
     @Test
     void aTransactionWithSeveralErrors() throws IOException {
-        assertThat(apply("txn {success {request_range {key: 'a' revision: 9}} success {request_put {key: 'a' lease: 9}}}"))
+        assertThat(
+                        apply(
+                                "txn {success {request_range {key: 'a' revision: 9}} success {request_put {key: 'a' lease: 9}}}"))
                 .isEqualTo(minor >= 6 ? Refusal.FUTURE_REVISION : Refusal.LEASE_NOT_FOUND);
-        assertThat(apply("txn {success {request_put {key: 'a' lease: 9}} success {request_range {key: 'a' revision: 9}}}"))
+        assertThat(
+                        apply(
+                                "txn {success {request_put {key: 'a' lease: 9}} success {request_range {key: 'a' revision: 9}}}"))
                 .isEqualTo(Refusal.LEASE_NOT_FOUND);
         assertThat(apply("txn {success {request_put {key: 'a' lease: 9 ignore_value: true}}}"))
                 .isEqualTo(minor >= 7 ? Refusal.LEASE_NOT_FOUND : Refusal.KEY_NOT_FOUND);

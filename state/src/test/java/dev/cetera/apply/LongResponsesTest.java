@@ -57,7 +57,8 @@ final class LongResponsesTest {
         var store = machine.state.store();
         var before = store.view();
         var txn = store.begin();
-        var outcome = new TxnApplier(machine.state.leases(), roomFor(keyValues), _ -> false).txn(txn, before, request.build());
+        var outcome = new TxnApplier(machine.state.leases(), roomFor(keyValues), _ -> false)
+                .txn(txn, before, request.build());
         txn.end();
         return outcome;
     }

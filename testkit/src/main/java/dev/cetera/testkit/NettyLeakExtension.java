@@ -45,8 +45,8 @@ public final class NettyLeakExtension implements BeforeAllCallback {
 
     @Override
     public synchronized void beforeAll(ExtensionContext context) {
-        var timeout = Duration.ofSeconds(
-                context.getConfigurationParameter(TIMEOUT_SECONDS, Long::valueOf).orElse(30L));
+        var timeout = Duration.ofSeconds(context.getConfigurationParameter(TIMEOUT_SECONDS, Long::valueOf)
+                .orElse(30L));
         runningClasses++;
         uncheckedClasses.add(context.getRequiredTestClass().getSimpleName());
         // JUnit closes the store after all callbacks and in reverse order, so the check follows every other cleanup.
@@ -63,8 +63,8 @@ public final class NettyLeakExtension implements BeforeAllCallback {
         String classes = String.join(", ", uncheckedClasses);
         uncheckedClasses.clear();
         try {
-            Await.await("all buffers are released", timeout, () -> COUNTERS.stream()
-                    .noneMatch(LeakCounter::hasUnreleased));
+            Await.await(
+                    "all buffers are released", timeout, () -> COUNTERS.stream().noneMatch(LeakCounter::hasUnreleased));
         } catch (AssertionError timedOut) {
             var leak = new AssertionError(
                     "Netty buffers leaked in " + classes + "; -Dcetera.leaks.stacks=true shows their allocation",

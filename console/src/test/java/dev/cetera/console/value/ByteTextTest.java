@@ -19,7 +19,8 @@ class ByteTextTest {
                 for (int j = 0; j < bytes.length; j++) {
                     bytes[j] = alphabet[random.nextInt(alphabet.length)];
                 }
-                assertThat(ByteText.parseKey(ByteText.of(Key.of(bytes))).bytes()).isEqualTo(bytes);
+                assertThat(ByteText.parseKey(ByteText.of(Key.of(bytes))).bytes())
+                        .isEqualTo(bytes);
             }
         }
     }

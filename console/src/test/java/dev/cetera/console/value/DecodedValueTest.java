@@ -77,9 +77,10 @@ class DecodedValueTest {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
                 var value = new DecodedValue(damaged);
                 assertThat(value.formats())
-                        .allSatisfy(format -> assertThat(value.render(format, LIMIT).text())
-                                .isNotEmpty()
-                                .doesNotContain("\0"));
+                        .allSatisfy(
+                                format -> assertThat(value.render(format, LIMIT).text())
+                                        .isNotEmpty()
+                                        .doesNotContain("\0"));
             }
         }
     }

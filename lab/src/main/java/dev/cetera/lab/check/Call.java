@@ -148,9 +148,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
     boolean fits(State.Step step) {
         return switch (operation.outcome()) {
             case Outcome.Refused refused ->
-                kind == Kind.UNKNOWN
-                        ? step.outcome() instanceof Done
-                        : step.mayFailWith(refused.text());
+                kind == Kind.UNKNOWN ? step.outcome() instanceof Done : step.mayFailWith(refused.text());
             case Outcome.Unknown _ -> step.outcome() instanceof Done;
             case Outcome.Answered(var response) ->
                 step.outcome() instanceof Done(var expected)

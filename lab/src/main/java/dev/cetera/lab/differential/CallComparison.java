@@ -139,8 +139,7 @@ final class CallComparison {
     /// A member caches the hash of a compaction when that has finished in the background, so a HashKV at its
     /// revision is repeated while the outcomes differ.
     private Both<Outcome> sendToBoth(Call call, Tokens token) {
-        boolean mayRace = call.request() instanceof HashKVRequest hash
-                && hash.getRevision() == facts().compacted();
+        boolean mayRace = call.request() instanceof HashKVRequest hash && hash.getRevision() == facts().compacted();
         for (int attempt = 1; ; attempt++) {
             Both<Outcome> outcomes =
                     Both.run(() -> send(mixed, call, token.mixed()), () -> send(reference, call, token.reference()));

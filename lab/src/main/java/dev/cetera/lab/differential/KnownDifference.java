@@ -64,8 +64,7 @@ enum KnownDifference {
     IGNORING_PUT_AFTER_OPEN_DELETE(
             "Transaction with an open-ended delete and an `ignore_value` or `ignore_lease` put in that range",
             new Harmful(
-                    s -> s.putsAfterOpenDelete(put -> put.getIgnoreValue() || put.getIgnoreLease()),
-                    "duplicate key")),
+                    s -> s.putsAfterOpenDelete(put -> put.getIgnoreValue() || put.getIgnoreLease()), "duplicate key")),
 
     INVALID_MEMBER_URLS(
             "`member update` with invalid URLs",
@@ -292,7 +291,9 @@ enum KnownDifference {
             "`hashedPassword` (a 3.5 field) that a client sends to a 3.3 member",
             new Skipped(s -> !s.entersAtCetera()
                     && s.entryBefore(V3_4)
-                    && (s.has(AuthUserAddRequest.class, add -> !add.getHashedPassword().isEmpty())
+                    && (s.has(
+                                    AuthUserAddRequest.class,
+                                    add -> !add.getHashedPassword().isEmpty())
                             || s.has(
                                     AuthUserChangePasswordRequest.class,
                                     change -> !change.getHashedPassword().isEmpty())))),

@@ -68,7 +68,9 @@ final class ConsoleTargets {
                         "console-kubernetes",
                         seeds,
                         Set.of(),
-                        input -> render(KUBERNETES_MAGIC.concat(ByteString.copyFrom(input)).toByteArray()))
+                        input -> render(KUBERNETES_MAGIC
+                                .concat(ByteString.copyFrom(input))
+                                .toByteArray()))
                 .with(ProtoMutation.ONCE)
                 .within(BUDGET);
     }
@@ -128,7 +130,9 @@ final class ConsoleTargets {
         if (Syntax.JSON.findError(text) == null) {
             require(Syntax.JSON.findError(indented) == null, "indenting broke the syntax");
             require(
-                    JsonParser.parseString(compact).toString().equals(JsonParser.parseString(text).toString()),
+                    JsonParser.parseString(compact)
+                            .toString()
+                            .equals(JsonParser.parseString(text).toString()),
                     "compacting changed the value");
         } else {
             require(compact.equals(text) && indented.equals(text), "a text that is no JSON was changed");
@@ -170,6 +174,7 @@ final class ConsoleTargets {
     private static boolean holds(JsonObject entry, String field, byte[] bytes) {
         return entry.has(field)
                 ? entry.get(field).getAsString().equals(new String(bytes, UTF_8))
-                : Arrays.equals(Base64.getDecoder().decode(entry.get(field + "Base64").getAsString()), bytes);
+                : Arrays.equals(
+                        Base64.getDecoder().decode(entry.get(field + "Base64").getAsString()), bytes);
     }
 }

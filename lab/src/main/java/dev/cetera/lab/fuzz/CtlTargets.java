@@ -51,7 +51,8 @@ final class CtlTargets {
                 "ctl-arguments",
                 seeds,
                 Set.of(UsageException.class, CommandLine.NoSuchCommandException.class),
-                input -> readArguments(List.of(RawText.of(ByteString.copyFrom(input)).split("\n", -1))));
+                input -> readArguments(
+                        List.of(RawText.of(ByteString.copyFrom(input)).split("\n", -1))));
     }
 
     private static String readArguments(List<String> arguments)
@@ -113,7 +114,8 @@ final class CtlTargets {
         var line = RawText.of(bytes);
         if (!QUOTE_OR_LINE_END.matcher(line).find()) {
             require(
-                    isComparison("value(\"k\") = \"" + line + "\"") == GO_STRING.matcher(line).matches(),
+                    isComparison("value(\"k\") = \"" + line + "\"")
+                            == GO_STRING.matcher(line).matches(),
                     "Go's rules for escapes differ");
         }
         try {

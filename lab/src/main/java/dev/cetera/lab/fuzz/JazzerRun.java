@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
 /// @param entryPoint the class with Jazzer's entry methods, normally [Harness]
 /// @param evidence receives the findings, Jazzer's log and the corpus, which a later run resumes
 /// @param extraCorpus a directory of further inputs, which is only read
-record JazzerRun(FuzzTarget target, Class<?> entryPoint, Path evidence, @Nullable Path extraCorpus) {
+record JazzerRun(
+        FuzzTarget target,
+        Class<?> entryPoint,
+        Path evidence,
+        @Nullable Path extraCorpus) {
     /// The time after which one input counts as a hang.
     static final Duration HANG = Duration.ofSeconds(30);
 

@@ -26,7 +26,8 @@ class ScriptsTest {
         for (var script : new String[] {"bin/lib.sh", "bin/jvm.sh", "bin/install.sh"}) {
             Files.copy(Program.repository().resolve(script), root.resolve(script));
         }
-        for (var file : new String[] {"pom.xml", "launcher/pom.xml", "launcher/src/main/A.java", "launcher/target/.built"}) {
+        for (var file :
+                new String[] {"pom.xml", "launcher/pom.xml", "launcher/src/main/A.java", "launcher/target/.built"}) {
             Files.createDirectories(root.resolve(file).getParent());
             Files.createFile(root.resolve(file));
         }

@@ -118,7 +118,11 @@ final class FuzzTest {
         }
         assertThat(RECIPES).containsKey(name);
         for (int i = 0; i < RECIPES.getOrDefault(name, 0); i++) {
-            check(target, "recipe " + i, Recipes.numbered(i % target.seeds().size(), i / target.seeds().size()));
+            check(
+                    target,
+                    "recipe " + i,
+                    Recipes.numbered(
+                            i % target.seeds().size(), i / target.seeds().size()));
         }
     }
 
