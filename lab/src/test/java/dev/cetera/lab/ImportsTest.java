@@ -122,7 +122,7 @@ class ImportsTest {
     @Test
     void onlyTheClientUsesItsTransport() {
         assertThat(IMPORTS.keySet())
-                .filteredOn(name -> IMPORTS.get(name).contains("client.transport"))
+                .filteredOn(name -> IMPORTS.getOrDefault(name, Set.of()).contains("client.transport"))
                 .isNotEmpty()
                 .allMatch(name -> name.matches("client(\\..*)?"));
     }

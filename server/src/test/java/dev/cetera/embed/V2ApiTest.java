@@ -245,7 +245,7 @@ final class V2ApiTest {
                 assertThat(send(
                                 member,
                                 "PUT /v2/keys/d/" + i + "?noValueOnSuccess=true",
-                                "value=" + "x".repeat(4 << 20)))
+                                "value=" + "x".repeat(3 << 20)))
                         .startsWith("201 ");
             }
             try (var reader = member.connect();

@@ -79,10 +79,9 @@ final class TxnModel {
             return done(run(path).setHeader(State.header(revision())).build());
         }
         // 3.6 validates the operations in order, and 3.7 also a put's lease before its key.
-        var later = List.of(
-                Objects.requireNonNull(firstRefusal(path, this::refusal, this::checkedRange)),
-                Objects.requireNonNull(firstRefusal(path, this::leaseFirstRefusal, this::checkedRange)));
-        return new State.Step(state, new Refused<>(refusal), later);
+        Refusal inOrder = Objects.requireNonNull(firstRefusal(path, this::refusal, this::checkedRange));
+        Refusal leaseFirst = Objects.requireNonNull(firstRefusal(path, this::leaseFirstRefusal, this::checkedRange));
+        return new State.Step(state, new Refused<>(refusal), List.of(inOrder, leaseFirst));
     }
 
     void delete(ByteString key) {
