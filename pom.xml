@@ -45,6 +45,10 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- Most modules' tests run too briefly for C2 to pay off. Modules with simulations set cetera.test.jit to
+         cetera.test.c2, which omits C2's costliest inlining and loop optimizations. -->
+    <cetera.test.jit>-XX:TieredStopAtLevel=1</cetera.test.jit>
+    <cetera.test.c2>-XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination -XX:-UseProfiledLoopPredicate -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</cetera.test.c2>
     <!-- Whether tests record where each Netty buffer is allocated (docs/testing.md). -->
     <cetera.leaks.stacks>false</cetera.leaks.stacks>
 
@@ -245,8 +249,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Tests run too briefly for C2's inlining and loop optimizations to pay off. -->
-            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination -XX:-UseProfiledLoopPredicate -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</argLine>
+            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g ${cetera.test.jit}</argLine>
             <environmentVariables>
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->
               <LC_ALL>C.UTF-8</LC_ALL>

@@ -12,6 +12,7 @@
   <name>Cetera lab</name>
   <description>Verification and benchmarks: the simulator, the load generator and interoperability tests.</description>
   <properties>
+    <cetera.test.jit>${cetera.test.c2}</cetera.test.jit>
     <!-- Not published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -11,6 +11,9 @@
   <artifactId>cetera-raft</artifactId>
   <name>Cetera raft</name>
   <description>Raft consensus as a pure state machine, without threads, clocks, files, sockets or loggers.</description>
+  <properties>
+    <cetera.test.jit>${cetera.test.c2}</cetera.test.jit>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

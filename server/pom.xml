@@ -12,6 +12,8 @@
   <name>Cetera server</name>
   <description>A member: threads, sockets, time and configuration around raft and state.</description>
   <properties>
+    <!-- Surefire's number of JVMs. Many of these tests wait for timeouts, and no other module can build meanwhile. -->
+    <forkCount>2</forkCount>
     <!-- The one that grpc-netty brings. -->
     <netty.version>4.2.17.Final</netty.version>
   </properties>

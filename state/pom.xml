@@ -11,6 +11,9 @@
   <artifactId>cetera-state</artifactId>
   <name>Cetera state</name>
   <description>The replicated state machine: keys, leases, auth, membership, watches and the v2 store.</description>
+  <properties>
+    <cetera.test.jit>${cetera.test.c2}</cetera.test.jit>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

@@ -11,6 +11,9 @@
   <artifactId>cetera-storage</artifactId>
   <name>Cetera storage</name>
   <description>Persistent storage: the file system abstraction, the bolt file, the write-ahead log and snapshots.</description>
+  <properties>
+    <cetera.test.jit>${cetera.test.c2}</cetera.test.jit>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>
