@@ -24,6 +24,7 @@ import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.lab.differential.Rule.Answered;
 import dev.cetera.lab.differential.Rule.Harmful;
@@ -147,6 +148,13 @@ enum KnownDifference {
     JWT_OF_DELETED_USER(
             "Lease RPCs and `alarm list` with the JWT of a deleted user",
             new Refused(s -> s.hasJwt() && s.callerIsDeleted() && (s.isLeaseCall() || s.is("Alarm")), Errors.DENIED)),
+    EMPTY_TXN_WITH_OUTDATED_JWT(
+            "Transaction that names no key, with an outdated JWT",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.hasJwt()
+                    && s.request().equals(TxnRequest.getDefaultInstance())
+                    && mixed.succeeded()
+                    && go.failedWith("revision.* is old"))),
     REVOKE_WITH_OUTDATED_JWT(
             "LeaseRevoke by root with an outdated JWT",
             new Refused(s -> s.hasJwt() && s.call().caller().isRoot() && s.is("LeaseRevoke"), "revision.* is old")),
@@ -253,6 +261,9 @@ enum KnownDifference {
             new Skipped(s ->
                     s.entersAtCeteraOf(V3_3) && s.has(WatchCreateRequest.class, create -> create.getWatchId() != 0))),
 
+    RESERVED_WATCH_ID(
+            "`watch_id` -1",
+            new Skipped(s -> s.entersAtCetera() && s.has(WatchCreateRequest.class, create -> create.getWatchId() == -1))),
     NEGATIVE_WATCH_REVISION(
             "Watch from a negative revision",
             new Skipped(s -> s.entersAtCeteraOf(V3_4)
