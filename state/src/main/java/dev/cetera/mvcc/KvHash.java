@@ -22,10 +22,12 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
     /// does. If no key is live at `revision`, etcd hashes everything that the compaction left in its backend. To
     /// match it while compacted records may still be present, this method then hashes the keys that were live at
     /// the compact revision.
-    static KvHash over(RevisionLog log, View view, long revision) throws IOException {
+    ///
+    /// @param tombstoneFirst see [#hasLiveKey]
+    static KvHash over(RevisionLog log, View view, long revision, boolean tombstoneFirst) throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
-        boolean anyLiveKey = hasLiveKey(view, revision);
+        boolean anyLiveKey = hasLiveKey(view, revision, tombstoneFirst);
         var liveAtRevision = anyLiveKey ? revision : view.compactRevision();
         while (log.next() && log.main() <= revision) {
             if (log.isTombstone() && log.main() == view.compactRevision()) {
@@ -45,10 +47,16 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
                 (int) crc.getValue(), revision, view.compactRevision(), !anyLiveKey && view.compactRevision() > 0);
     }
 
-    private static boolean hasLiveKey(View view, long revision) {
+    /// Returns whether etcd's index finds a live key at a revision.
+    ///
+    /// @param tombstoneFirst whether a key that the revision deletes and then creates again counts as deleted, as
+    ///     from etcd 3.4.34 and 3.5.16 on
+    private static boolean hasLiveKey(View view, long revision, boolean tombstoneFirst) {
         var any = new boolean[1];
         view.walk(new byte[0], null, (_, newest) -> {
-            any[0] = View.liveAt(newest, revision) != null;
+            var live = View.liveAt(newest, revision);
+            var older = live == null ? null : live.older();
+            any[0] = live != null && !(tombstoneFirst && older != null && older.main == revision);
             return !any[0];
         });
         return any[0];

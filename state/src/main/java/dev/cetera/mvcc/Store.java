@@ -286,9 +286,9 @@ public final class Store {
         return hashKv(revision, false);
     }
 
-    /// Like [#hashKv(long)], optionally allowing the compact revision.
+    /// Like [#hashKv(long)], optionally by the rules of the releases that retain a tombstone at the compact revision.
     ///
-    /// @param atCompacted whether `revision` may be the compact revision itself
+    /// @param atCompacted whether those rules apply; `revision` may then be the compact revision itself
     public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
         while (true) {
             var current = view;
@@ -302,7 +302,7 @@ public final class Store {
             try (var log = new RevisionLog(current, this, 0)) {
                 // A compaction accepted after the view was taken may already have removed records that must be hashed.
                 if (log.isOf(current) && view.compactRevision() == current.compactRevision()) {
-                    return new Outcome.Done<>(KvHash.over(log, current, at));
+                    return new Outcome.Done<>(KvHash.over(log, current, at, atCompacted));
                 }
             }
         }

@@ -116,9 +116,9 @@ enum KnownDifference {
                     && s.has(
                             WatchCreateRequest.class,
                             create -> create.getStartRevision() == s.facts().compacted()))),
-    PREVIOUS_VALUE_OF_NEW_KEY(
-            "`prev_kv` of a key that one transaction deletes and creates again",
-            new Skipped(s -> s.anyBefore(V3_4) && s.putsAfterOpenDelete(_ -> true))),
+    RECREATED_KEY(
+            "Key that one transaction deletes and creates again",
+            new Skipped(s -> s.anyBefore(V3_5) && s.putsAfterOpenDelete(_ -> true))),
     WATCH_FROM_MINUS_ONE(
             "Watch from revision -1",
             new Skipped(s ->
