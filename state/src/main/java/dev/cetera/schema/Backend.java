@@ -321,7 +321,8 @@ public final class Backend implements Closeable {
     /// Visits every key of a bucket in order, with its last applied value. The result is consistent only while the
     /// applier is between entries. Not for [Bucket#KEY].
     public void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException {
-        var later = new TreeMap<byte[], Change>(uncommitted(bucket));
+        // A commit may remove changes during the copy, so it must not rely on the map's size. The snapshot has those.
+        var later = List.copyOf(uncommitted(bucket).values());
         var merged = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
         try (var snapshot = snapshot()) {
             var cursor = snapshot.cursor(bucket);
@@ -329,7 +330,7 @@ public final class Backend implements Closeable {
                 merged.put(cursor.key(), cursor.value());
             }
         }
-        for (var change : later.values()) {
+        for (var change : later) {
             if (change.value == null) {
                 merged.remove(change.key);
             } else {

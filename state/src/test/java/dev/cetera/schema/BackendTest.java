@@ -14,11 +14,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 
 class BackendTest {
@@ -39,6 +41,30 @@ class BackendTest {
     private static byte[] golden(String name) throws IOException {
         try (var golden = BackendTest.class.getResourceAsStream("/golden/" + name)) {
             return Objects.requireNonNull(golden, name).readAllBytes();
+        }
+    }
+
+    @Test
+    void forEachSeesEveryRowWhileAnotherThreadCommits() throws Exception {
+        var disk = disk(1);
+        try (var backend = Backend.open(disk, DB);
+                var committer = Executors.newSingleThreadExecutor()) {
+            for (int round = 1; round <= 200; round++) {
+                for (int row = 0; row < 100; row++) {
+                    backend.put(Bucket.MEMBERS, bytes("row" + row), bytes("round" + round));
+                }
+                backend.consistentIndex(round);
+                var commit = committer.submit(() -> {
+                    backend.commit();
+                    return true;
+                });
+                do {
+                    var values = new ArrayList<String>();
+                    backend.forEach(Bucket.MEMBERS, (_, value) -> values.add(new String(value, US_ASCII)));
+                    assertThat(values).isEqualTo(Collections.nCopies(100, "round" + round));
+                } while (!commit.isDone());
+                commit.get();
+            }
         }
     }
 
