@@ -105,10 +105,17 @@ public final class Registry {
         return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     }
 
-    /// Renders all metric families, sorted by name.
-    public synchronized String text() {
+    private synchronized Map<String, Family> copyFamilies() {
+        var copy = new TreeMap<>(families);
+        copy.replaceAll((_, family) -> new Family(family.type, family.help, List.copyOf(family.children)));
+        return copy;
+    }
+
+    /// Renders all metric families, sorted by name. The values are read without the lock: a source may take
+    /// another lock, whose holder may be registering a metric.
+    public String text() {
         var out = new StringBuilder(1 << 16);
-        families.forEach((name, family) -> {
+        copyFamilies().forEach((name, family) -> {
             out.append("# HELP ").append(name).append(' ').append(family.help).append('\n');
             out.append("# TYPE ").append(name).append(' ');
             out.append(

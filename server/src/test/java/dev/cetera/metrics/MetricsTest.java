@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -181,5 +183,19 @@ final class MetricsTest {
                         "etcd_server_leader_changes_seen_total",
                         "process_open_fds",
                         "go_goroutines");
+    }
+
+    /// A peer's status registers a counter under its lock, and a scrape reads that status.
+    @Test
+    void aSourceMayWaitForAThreadThatRegistersAMetric() {
+        var target = new Registry();
+        target.gauge("active", "Waits.").follow(() -> {
+            var _ = CompletableFuture.supplyAsync(() -> target.counter("lost_total", "New."))
+                    .orTimeout(30, TimeUnit.SECONDS)
+                    .join();
+            return 1;
+        });
+
+        assertThat(target.text()).contains("active 1\n");
     }
 }
