@@ -68,7 +68,11 @@ class OverloadInteropTest {
     }
 
     private static long refusals(Member member, String budget) throws Exception {
-        var prefix = "cetera_memory_budget_refusals_total{budget=\"" + budget + "\"} ";
+        return budgetMetric(member, "refusals_total", budget);
+    }
+
+    private static long budgetMetric(Member member, String name, String budget) throws Exception {
+        var prefix = "cetera_memory_budget_" + name + "{budget=\"" + budget + "\"} ";
         return member.get("/metrics")
                 .body()
                 .lines()
@@ -178,6 +182,8 @@ class OverloadInteropTest {
         }
         cluster.eventually("streams are reset", () -> refusals(member, "events") > 0);
         deaf.close();
+        // Until then the events hold the pool, and a new watcher would be refused.
+        cluster.eventually("the unread events are released", () -> budgetMetric(member, "used_bytes", "events") == 0);
         stream.sendMessage(create(KEY, 25));
         cluster.eventually(
                 "a watcher catches up", () -> responses.stream().anyMatch(each -> each.getEventsCount() > 0));
