@@ -7,6 +7,9 @@ package dev.cetera.testkit;
 interface LeakCounter {
     boolean hasUnreleased();
 
+    /// Stops counting the buffers allocated so far.
+    void reset();
+
     /// Throws if a buffer is unreleased. Afterwards the buffers allocated so far no longer count, so a leak is
     /// reported once.
     void checkAndReset();

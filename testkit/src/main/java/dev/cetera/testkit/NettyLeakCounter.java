@@ -40,9 +40,14 @@ final class NettyLeakCounter extends ResourceLeakDetectorFactory implements Leak
     }
 
     @Override
+    public void reset() {
+        scope = new ResourceScope(NAME);
+    }
+
+    @Override
     public void checkAndReset() {
         ResourceScope previous = scope;
-        scope = new ResourceScope(NAME);
+        reset();
         previous.close();
     }
 }

@@ -13,6 +13,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /// on garbage collection. A count cannot tell concurrent classes apart. It is therefore checked whenever the last
 /// running class ends, and the failure lists all classes since the previous check.
 ///
+/// Classes tagged `interop` are checked only for the client's shaded Netty. Their members are other processes, and
+/// gRPC's own client never releases the responses that such a test leaves unread on purpose.
+///
 /// Thread-safe. No class starts during a check.
 public final class NettyLeakExtension implements BeforeAllCallback {
     /// The configuration parameter for the seconds that event loops get to finish closing their channels.
@@ -22,6 +25,7 @@ public final class NettyLeakExtension implements BeforeAllCallback {
 
     private final List<String> uncheckedClasses = new ArrayList<>();
     private int runningClasses;
+    private boolean anyInterop;
 
     private static List<LeakCounter> installCounters() {
         var counters = new ArrayList<LeakCounter>();
@@ -48,6 +52,7 @@ public final class NettyLeakExtension implements BeforeAllCallback {
         var timeout = Duration.ofSeconds(context.getConfigurationParameter(TIMEOUT_SECONDS, Long::valueOf)
                 .orElse(30L));
         runningClasses++;
+        anyInterop |= context.getTags().contains("interop");
         uncheckedClasses.add(context.getRequiredTestClass().getSimpleName());
         // JUnit closes the store after all callbacks and in reverse order, so the check follows every other cleanup.
         AutoCloseable check = () -> classEnded(timeout);
@@ -62,6 +67,10 @@ public final class NettyLeakExtension implements BeforeAllCallback {
         }
         String classes = String.join(", ", uncheckedClasses);
         uncheckedClasses.clear();
+        if (anyInterop) {
+            anyInterop = false;
+            COUNTERS.stream().filter(NettyLeakCounter.class::isInstance).forEach(LeakCounter::reset);
+        }
         try {
             Await.await(
                     "all buffers are released", timeout, () -> COUNTERS.stream().noneMatch(LeakCounter::hasUnreleased));

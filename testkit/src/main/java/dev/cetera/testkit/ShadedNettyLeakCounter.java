@@ -40,9 +40,14 @@ final class ShadedNettyLeakCounter extends ResourceLeakDetectorFactory implement
     }
 
     @Override
+    public void reset() {
+        scope = new ResourceScope(NAME);
+    }
+
+    @Override
     public void checkAndReset() {
         ResourceScope previous = scope;
-        scope = new ResourceScope(NAME);
+        reset();
         previous.close();
     }
 }

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -42,6 +43,13 @@ class NettyLeakExtensionTest {
         assertThat(failures(NO_WAIT, LeaksShaded.class))
                 .singleElement()
                 .satisfies(failure -> assertThat(failure).hasStackTraceContaining("buffers leaked in LeaksShaded"));
+    }
+
+    @Test
+    void anInteropClassIsCheckedOnlyForShadedNetty() {
+        assertThat(failures(NO_WAIT, InteropLeaks.class, InteropLeaksShaded.class))
+                .singleElement()
+                .satisfies(failure -> assertThat(failure).hasStackTraceContaining("leaked in InteropLeaksShaded"));
     }
 
     @Test
@@ -117,6 +125,12 @@ class NettyLeakExtensionTest {
             var _ = io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator.DEFAULT.directBuffer();
         }
     }
+
+    @Tag("interop")
+    static class InteropLeaks extends Leaks {}
+
+    @Tag("interop")
+    static class InteropLeaksShaded extends LeaksShaded {}
 
     static class ReleasesOnClose extends Fixture {
         @AutoClose("release")
