@@ -64,6 +64,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// The current limit, which falls while other budgets borrow from the [HeapPool].
     private final LongSupplier most;
 
+    /// The limit while no other budget borrows.
+    private final long ceiling;
+
     private final HeapShare share;
     private final long connectionBytes;
     private final Count count;
@@ -158,7 +161,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private ConnectionLimit(LongSupplier most, HeapShare share, long connectionBytes, Count count) {
+    private ConnectionLimit(LongSupplier most, long ceiling, HeapShare share, long connectionBytes, Count count) {
+        this.ceiling = ceiling;
         this.most = most;
         this.share = share;
         this.connectionBytes = connectionBytes;
@@ -171,7 +175,12 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Creates a limit of at most `most` connections, of which each takes `connectionBytes` of a share.
     ConnectionLimit(long most, HeapShare share, long connectionBytes) {
-        this(() -> Math.min(most, share.limitBytes() / connectionBytes), share, connectionBytes, new Count());
+        this(
+                () -> Math.min(most, share.limitBytes() / connectionBytes),
+                Math.min(most, share.maxBytes() / connectionBytes),
+                share,
+                connectionBytes,
+                new Count());
     }
 
     /// Returns the limit that the process's open-file limit and heap size allow.
@@ -201,9 +210,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         return RESERVED + FILES_PER_LOOP * (processors + 2L);
     }
 
-    /// Returns the higher limit for peers, which shares this limit's count.
+    /// Returns the higher limit for peers, which shares this limit's count. It does not fall with the pool, so
+    /// that memory pressure cannot lock peers out.
     ConnectionLimit higher() {
-        return new ConnectionLimit(() -> most.getAsLong() + PEER_RESERVE, share, connectionBytes, count);
+        long forPeers = ceiling + PEER_RESERVE;
+        return new ConnectionLimit(() -> forPeers, forPeers, share, connectionBytes, count);
     }
 
     @Override

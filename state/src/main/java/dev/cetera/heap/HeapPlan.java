@@ -2,7 +2,7 @@ package dev.cetera.heap;
 
 import dev.cetera.heap.HeapPlan.Budget;
 
-/// Divides a heap into the budgets of a member or a proxy. No other code reads the maximum heap.
+/// Divides a heap into the budgets of a member or a proxy. No other code of theirs reads the maximum heap.
 ///
 /// A fixed budget always has its full size. A pooled budget has a small guaranteed size, and borrows the rest from the
 /// [HeapPool]. One kind of load can therefore use much of the heap, while all kinds together still fit.

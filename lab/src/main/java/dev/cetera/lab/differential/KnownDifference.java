@@ -263,7 +263,8 @@ enum KnownDifference {
 
     RESERVED_WATCH_ID(
             "`watch_id` -1",
-            new Skipped(s -> s.entersAtCetera() && s.has(WatchCreateRequest.class, create -> create.getWatchId() == -1))),
+            new Skipped(
+                    s -> s.entersAtCetera() && s.has(WatchCreateRequest.class, create -> create.getWatchId() == -1))),
     NEGATIVE_WATCH_REVISION(
             "Watch from a negative revision",
             new Skipped(s -> s.entersAtCeteraOf(V3_4)
