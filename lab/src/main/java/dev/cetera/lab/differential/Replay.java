@@ -113,14 +113,19 @@ final class Replay {
             facts.set(factsOfBackup);
         } else if (topology.hasQuorum()) {
             boolean stops = action == Action.STOP || action == Action.KILL || action == Action.UPGRADE;
+            // On restart, etcd 3.3 and 3.4 apply the entries after the last key change again: auth entries twice, and
+            // writes that an alarm had rejected.
+            boolean marks = (stops || mode == Mode.FORCE_NEW_CLUSTER)
+                    && topology.version().before(Release.V3_5);
             for (Deployment cluster : List.of(mixed, reference)) {
-                if ((stops || mode == Mode.FORCE_NEW_CLUSTER)
-                        && topology.version().before(Release.V3_5)) {
-                    // On restart, etcd 3.3 and 3.4 apply the entries after the last key change again: auth entries
-                    // twice, and writes that an alarm had rejected.
+                if (marks) {
                     var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
                 }
                 topology.running().forEach(cluster.client()::catchUp);
+            }
+            if (marks) {
+                // This commits the backends, so that offline tools find the same revision after a kill.
+                compareStates();
             }
         }
     }
