@@ -80,14 +80,14 @@ final class AuthApplier {
 
     /// Returns whether the releases that members may run apply a request differently in a way that changes the auth
     /// revision. This needs no state, so it also works for an entry that the backend already contains.
-    boolean dependsOnRelease(InternalRaftRequest request) {
+    boolean dependsOnRelease(InternalRaftRequest request, @Nullable Version atEntry) {
         if (request.hasAuthRoleGrantPermission()) {
             return AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())
-                    && !Releases.agreeOn(Feature.CHECKS_PERMISSION_RANGE, cluster.get());
+                    && !Releases.agreeOn(Feature.CHECKS_PERMISSION_RANGE, atEntry);
         }
         return (Bcrypt.isTooLong(request.getAuthUserAdd().getPassword())
                         || Bcrypt.isTooLong(request.getAuthUserChangePassword().getPassword()))
-                && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, cluster.get());
+                && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, atEntry);
     }
 
     private @Nullable Outcome<? extends Message> applyUserRequest(InternalRaftRequest request) {

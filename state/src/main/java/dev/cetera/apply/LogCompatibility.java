@@ -45,6 +45,12 @@ final class LogCompatibility {
         }
     }
 
+    /// Returns the cluster version at the last recorded entry.
+    @Nullable
+    Version version() {
+        return version;
+    }
+
     void recordLearner() {
         hasLearner = true;
     }

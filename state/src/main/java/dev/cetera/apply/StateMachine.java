@@ -435,7 +435,8 @@ public final class StateMachine {
             case EntryPayload.V3 request
             when entry.index() > initialConsistentIndex -> applyRequest(request, entry, nowNanos);
             case EntryPayload.V3(var request) -> {
-                if (authApplier.dependsOnRelease(request)) {
+                // From 3.6 on the membership comes from the backend, so its version may be later than the entry's.
+                if (authApplier.dependsOnRelease(request, logCompatibility.version())) {
                     logCompatibility.recordReleaseDependent();
                 }
                 yield new ApplyResult.Nothing();

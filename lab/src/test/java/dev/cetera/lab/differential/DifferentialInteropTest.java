@@ -83,6 +83,21 @@ class DifferentialInteropTest {
                 """));
     }
 
+    @Test
+    void aMemberThatJoinsAfterTheGoMembersHaveLeftDoesNotReplayTheirProvisionalEntries() throws Exception {
+        assertPasses(ScriptFormat.parse("""
+                cluster 3.7 3
+                start m1=etcd-3.7 m2=etcd-3.7
+                call m1 - RoleAdd name: "app"
+                call m1 - RoleGrantPermission name: "app" perm { key: "b" range_end: "a" }
+                start m3=cetera
+                force-new-cluster m2=cetera
+                add-learner m4 via m2
+                start m4=cetera
+                promote m4 via m2
+                """));
+    }
+
     private void assertPasses(Script script) throws IOException {
 
         var output = new StringWriter();
