@@ -27,6 +27,7 @@ public final class NettyLeakExtension implements BeforeAllCallback {
     private int runningClasses;
     private boolean anyInterop;
 
+    /// Returns the counters of the copies that are present, the unshaded one first.
     private static List<LeakCounter> installCounters() {
         var counters = new ArrayList<LeakCounter>();
         if (isPresent("io.netty")) {
@@ -67,10 +68,10 @@ public final class NettyLeakExtension implements BeforeAllCallback {
         }
         String classes = String.join(", ", uncheckedClasses);
         uncheckedClasses.clear();
-        if (anyInterop) {
-            anyInterop = false;
-            COUNTERS.stream().filter(NettyLeakCounter.class::isInstance).forEach(LeakCounter::reset);
+        if (anyInterop && isPresent("io.netty")) {
+            COUNTERS.getFirst().reset();
         }
+        anyInterop = false;
         try {
             Await.await(
                     "all buffers are released", timeout, () -> COUNTERS.stream().noneMatch(LeakCounter::hasUnreleased));
