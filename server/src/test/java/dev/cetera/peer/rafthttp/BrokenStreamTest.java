@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,11 +148,16 @@ final class BrokenStreamTest {
 
     @Test
     void aSilentStreamIsGivenUp() {
+        var responds = new AtomicBoolean(true);
         play((socket, request) -> {
-            socket.getOutputStream().write(OK.getBytes(StandardCharsets.US_ASCII)); // and then nothing
-            socket.getOutputStream().flush();
+            if (responds.get()) {
+                socket.getOutputStream().write(OK.getBytes(StandardCharsets.US_ASCII)); // and then nothing
+                socket.getOutputStream().flush();
+            }
         });
         await("it was there", SOON, () -> one.peers.activeSince(2).isPresent());
+        // A reconnection would make the peer active again between two polls.
+        responds.set(false);
         await("it is not", SOON, () -> one.peers.activeSince(2).isEmpty());
         await("another attempt", SOON, () -> streams.get() > 2);
     }
