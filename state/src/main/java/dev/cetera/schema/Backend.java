@@ -2,6 +2,7 @@ package dev.cetera.schema;
 
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
+import dev.cetera.bolt.BucketWriter;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.bolt.WriteTx;
 import dev.cetera.disk.Disk;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The bolt file, plus the changes that are applied but not yet committed to it.
@@ -53,6 +55,12 @@ public final class Backend implements Closeable {
     private volatile long committedIndex;
     private volatile long committedRevision;
 
+    /// The annotation for the next commit. Written under `commitLock`.
+    private volatile Annotation annotation;
+
+    /// Whether the annotation has changed since the last commit. Guarded by `commitLock`.
+    private boolean annotated;
+
     private Backend(Disk disk, Path path, BoltOptions options, Bolt bolt) throws IOException {
         this.disk = disk;
         this.path = path;
@@ -64,6 +72,7 @@ public final class Backend implements Closeable {
         var position = Position.of(bolt);
         committedIndex = position.index();
         committedRevision = position.revision();
+        annotation = position.annotation();
         pending = new PendingChanges(committedIndex);
     }
 
@@ -98,6 +107,10 @@ public final class Backend implements Closeable {
                 tx.commit();
             }
         }
+    }
+
+    public Disk disk() {
+        return disk;
     }
 
     public Path path() {
@@ -181,13 +194,12 @@ public final class Backend implements Closeable {
         commitLock.lock();
         try {
             var batch = pending.take();
-            if (batch.changes().isEmpty() && batch.index() == committedIndex) {
+            if (batch.changes().isEmpty() && batch.index() == committedIndex && !annotated) {
                 return;
             }
             var written = false;
             try (var tx = write()) {
-                write(tx, batch);
-                tx.commit();
+                commit(tx, write(tx, batch));
                 written = true;
             } finally {
                 if (!written) {
@@ -225,26 +237,64 @@ public final class Backend implements Closeable {
         }
     }
 
-    private static void write(WriteTx tx, PendingChanges.Batch batch) throws IOException {
+    /// Writes a batch, and returns the annotation that describes the result.
+    private Annotation write(WriteTx tx, PendingChanges.Batch batch) throws IOException {
+        var result = annotation;
         for (var bucket : Bucket.values()) {
             var writer = tx.createBucket(bucket.bytes());
             if (bucket == Bucket.KEY) {
                 writer.setFillPercent(ASCENDING_FILL);
             }
             for (var change : batch.changes()) {
-                if (change.bucket != bucket) {
-                    continue;
-                }
-                if (change.value == null) {
-                    writer.delete(change.key);
-                } else {
-                    writer.put(change.key, change.value);
+                if (change.bucket == bucket) {
+                    result = write(writer, change, result);
                 }
             }
             if (bucket == Bucket.META) {
                 var index = ByteBuffer.allocate(Long.BYTES).putLong(batch.index());
-                writer.put(MetaKey.CONSISTENT_INDEX.bytes(), index.array());
+                result = write(writer, new Change(bucket, MetaKey.CONSISTENT_INDEX.bytes(), index.array()), result);
             }
+        }
+        return result;
+    }
+
+    private static Annotation write(BucketWriter writer, Change change, Annotation before) throws IOException {
+        var after = before;
+        if (change.bucket != Bucket.KEY) {
+            after = before.withRow(change.bucket, change.key, writer.get(change.key), change.value);
+        } else if (change.value != null) {
+            after = before.withRecord(change.key, change.value);
+        }
+        if (change.value == null) {
+            writer.delete(change.key);
+        } else {
+            writer.put(change.key, change.value);
+        }
+        return after;
+    }
+
+    private void commit(WriteTx tx, Annotation result) throws IOException {
+        tx.annotate(result.encode());
+        tx.commit();
+        annotation = result;
+        annotated = false;
+    }
+
+    /// Changes the annotation in memory. The next commit or purge writes it.
+    ///
+    /// @param readIn the generation of the file that the change refers to
+    /// @return false, without changing anything, if that file was replaced
+    public boolean annotate(long readIn, UnaryOperator<Annotation> change) {
+        commitLock.lock();
+        try {
+            if (readIn != generation) {
+                return false;
+            }
+            annotation = change.apply(annotation);
+            annotated = true;
+            return true;
+        } finally {
+            commitLock.unlock();
         }
     }
 
@@ -290,10 +340,12 @@ public final class Backend implements Closeable {
             for (var key : revisionKeys) {
                 revisions.delete(key);
             }
+            var result = annotation;
             if (finished != null) {
-                tx.createBucket(Bucket.META.bytes()).put(MetaKey.FINISHED_COMPACTION.bytes(), finished.key());
+                var change = new Change(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), finished.key());
+                result = write(tx.createBucket(Bucket.META.bytes()), change, result);
             }
-            tx.commit();
+            commit(tx, result);
         }
     }
 
@@ -400,7 +452,7 @@ public final class Backend implements Closeable {
             var defragmentation = new Defragmentation(disk, path, options);
             Bolt fresh;
             try (var snapshot = snapshot()) {
-                fresh = defragmentation.copy(snapshot);
+                fresh = defragmentation.copy(snapshot, annotation);
             }
             try {
                 defragmentation.exchange();
@@ -454,6 +506,7 @@ public final class Backend implements Closeable {
                 overlay.values().forEach(NavigableMap::clear);
                 committedIndex = other.position().index();
                 committedRevision = other.position().revision();
+                annotation = other.position().annotation();
                 shown.run();
             } finally {
                 swapLock.writeLock().unlock();

@@ -51,20 +51,24 @@ final class Defragmentation {
     }
 
     /// Writes the temporary file, and removes it on failure.
-    Bolt copy(Snapshot from) throws IOException {
+    Bolt copy(Snapshot from, Annotation annotation) throws IOException {
         removeLeftovers(disk, path);
         try {
-            return copyBuckets(Bolt.open(disk, temporary, options), from);
+            return copyBuckets(Bolt.open(disk, temporary, options), from, annotation);
         } catch (IOException | RuntimeException e) {
             removeLeftovers(disk, path);
             throw e;
         }
     }
 
-    private Bolt copyBuckets(Bolt fresh, Snapshot from) throws IOException {
+    private Bolt copyBuckets(Bolt fresh, Snapshot from, Annotation annotation) throws IOException {
         try {
             for (var name : from.bucketNames()) {
                 copyBucket(from.cursor(name), name, fresh);
+            }
+            try (var tx = fresh.write()) {
+                tx.annotate(annotation.encode());
+                tx.commit();
             }
             return fresh;
         } catch (IOException | RuntimeException e) {

@@ -4,11 +4,11 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.disk.CorruptionException;
 import java.io.IOException;
 
-/// The consistent index and the latest revision of a backend file. Immutable.
+/// The consistent index, the latest revision and the annotation of a backend file. Immutable.
 ///
 /// @param index the index of the last entry that it contains, or 0
 /// @param revision the main revision up to which it contains all revisions, or 0
-record Position(long index, long revision) {
+record Position(long index, long revision, Annotation annotation) {
     static Position of(Bolt bolt) throws IOException {
         try (var file = new Snapshot(bolt.read(), Snapshot.NO_GENERATION)) {
             var cursor = file.cursor(Bucket.KEY);
@@ -19,7 +19,7 @@ record Position(long index, long revision) {
                 }
                 revision = Revision.mainOf(cursor.key());
             }
-            return new Position(file.consistentIndex(), revision);
+            return new Position(file.consistentIndex(), revision, file.verifyRows());
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.schema;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.Cursor;
 import dev.cetera.bolt.ReadTx;
@@ -85,6 +86,32 @@ public final class Snapshot implements Closeable {
     /// Returns whether a compaction is scheduled but not finished.
     public boolean isCompacting() throws IOException {
         return compaction(MetaKey.SCHEDULED_COMPACTION) > compaction(MetaKey.FINISHED_COMPACTION);
+    }
+
+    /// Returns the annotation of this commit, or null if the file was last written by another program.
+    public @Nullable Annotation annotation() {
+        return Annotation.decode(tx.annotation());
+    }
+
+    /// Verifies the checksum of the rows outside [Bucket#KEY], if the file has one.
+    ///
+    /// @return the file's annotation, or a new one without an index checkpoint
+    public Annotation verifyRows() throws IOException {
+        long rows = 0;
+        for (var bucket : Bucket.values()) {
+            if (bucket != Bucket.KEY && has(bucket)) {
+                var cursor = cursor(bucket);
+                while (cursor.next()) {
+                    rows += Annotation.rowChecksum(bucket, cursor.key(), cursor.value());
+                }
+            }
+        }
+        var stored = annotation();
+        if (stored != null && stored.rows() != rows) {
+            throw corrupt("checksum mismatch in the leases, users, roles, members, alarms or metadata: expected "
+                    + Long.toHexString(stored.rows()) + ", found " + Long.toHexString(rows));
+        }
+        return stored != null ? stored : new Annotation(rows, RecordSums.EMPTY, ByteString.EMPTY);
     }
 
     /// Returns an exception that names this file.

@@ -197,6 +197,7 @@ public final class Bolt implements Closeable {
             if (!canShrink()) {
                 return false;
             }
+            tx.annotate(tx.base().meta().annotation());
             tx.commit();
             return true;
         }
@@ -317,7 +318,7 @@ public final class Bolt implements Closeable {
         if (pageRelocator.mayTruncate()) {
             spill.lowerHighWater(pageRelocator.minTruncatedPages(old.pageSize()));
         }
-        return new Meta(old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid());
+        return new Meta(old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid(), tx.annotation());
     }
 
     /// Grows the file to the commit's high-water mark if necessary, and returns a retained mapping that covers it.

@@ -2,18 +2,27 @@ package dev.cetera.bolt;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.zip.CRC32C;
 
 /// The contents of a meta page, including the root bucket and the high-water mark. Immutable.
 ///
 /// ```
 /// page header 16 | magic u32 | version u32 | page size u32 | flags u32 | root u64 | sequence u64
 ///                | freelist u64 | high-water mark u64 | txid u64 | FNV-1a of the 56 bytes before it u64
+///                | annotation length u16 | annotation | CRC-32C of all bytes since the page header u32
 /// ```
+///
+/// bbolt's format ends with the FNV-1a hash. bbolt ignores the rest of the page and zeroes it when it commits.
 ///
 /// @param freelist the ID of the freelist page, or [#NO_FREELIST]
 /// @param highWater the ID of the first page beyond the allocated part of the file
-record Meta(int pageSize, long root, long sequence, long freelist, long highWater, long txid) {
+/// @param annotation see [WriteTx#annotate]; read-only
+record Meta(int pageSize, long root, long sequence, long freelist, long highWater, long txid, ByteBuffer annotation) {
     static final long NO_FREELIST = -1;
+    static final ByteBuffer NO_ANNOTATION = ByteBuffer.allocate(0).asReadOnlyBuffer();
+
+    /// The size of a disk sector, which holds the meta and its annotation.
+    static final int SECTOR_BYTES = 512;
 
     /// The combined size of the page header and the meta, in bytes.
     static final int END = 80;
@@ -59,7 +68,28 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
                 page.getLong(at + 40),
                 page.getLong(at + 48),
                 page.getLong(at + 56),
-                txid));
+                txid,
+                decodeAnnotation(page, at)));
+    }
+
+    /// Returns no annotation if it is absent or damaged.
+    private static ByteBuffer decodeAnnotation(ByteBuffer page, int at) {
+        int length = page.limit() < at + SECTOR_BYTES ? 0 : page.getShort(at + END);
+        int start = at + END + Short.BYTES;
+        if (length <= 0
+                || length > WriteTx.MAX_ANNOTATION_BYTES
+                || page.getInt(start + length) != crc(page, at + BODY, start + length)) {
+            return NO_ANNOTATION;
+        }
+        var bytes = new byte[length];
+        page.get(start, bytes);
+        return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    }
+
+    private static int crc(ByteBuffer page, int from, int to) {
+        var crc = new CRC32C();
+        crc.update(page.slice(from, to - from));
+        return (int) crc.getValue();
     }
 
     /// Writes a complete meta page with the given page ID at the start of `into`.
@@ -80,6 +110,12 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
                 .putLong(64, txid);
         page.putLong(CHECKSUM, checksum(page, 0));
         page.put(END, new byte[pageSize - END]);
+        int length = annotation.remaining();
+        if (length > 0) {
+            int start = END + Short.BYTES;
+            page.putShort(END, (short) length).put(start, annotation, 0, length);
+            page.putInt(start + length, crc(page, BODY, start + length));
+        }
     }
 
     /// Returns the size up to the high-water mark, in bytes.
@@ -87,8 +123,9 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
         return highWater * pageSize;
     }
 
-    Meta withTxid(long newTxid) {
-        return new Meta(pageSize, root, sequence, freelist, highWater, newTxid);
+    /// Returns the meta for a copy of the file, which has no annotation.
+    Meta forCopy(long newTxid) {
+        return new Meta(pageSize, root, sequence, freelist, highWater, newTxid, NO_ANNOTATION);
     }
 
     private static long checksum(ByteBuffer page, int at) {

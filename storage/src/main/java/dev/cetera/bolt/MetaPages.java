@@ -49,7 +49,7 @@ final class MetaPages {
     }
 
     private static Meta.Decoded readAt(DiskFile file, long position) throws IOException {
-        var bytes = ByteBuffer.allocate(Meta.END);
+        var bytes = ByteBuffer.allocate(Meta.SECTOR_BYTES);
         file.read(bytes, position);
         return Meta.decode(bytes.flip(), 0);
     }

@@ -95,6 +95,11 @@ public final class ReadTx implements Tx, Closeable {
         return Checker.check(version.pages(), meta, free);
     }
 
+    /// Returns the [annotation][WriteTx#annotate] of this commit, which is empty if it has none.
+    public ByteBuffer annotation() {
+        return version.meta().annotation().duplicate();
+    }
+
     /// Returns the path under which the file was opened.
     public Path path() {
         return version.pages().file();
@@ -130,8 +135,8 @@ public final class ReadTx implements Tx, Closeable {
     private ByteBuffer metaPages() {
         var meta = version.meta();
         var both = ByteBuffer.allocate(2 * meta.pageSize());
-        meta.encode(both, 0);
-        meta.withTxid(meta.txid() - 1).encode(both.slice(meta.pageSize(), meta.pageSize()), 1);
+        meta.forCopy(meta.txid()).encode(both, 0);
+        meta.forCopy(meta.txid() - 1).encode(both.slice(meta.pageSize(), meta.pageSize()), 1);
         return both;
     }
 

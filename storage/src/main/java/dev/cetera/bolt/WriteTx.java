@@ -2,6 +2,7 @@ package dev.cetera.bolt;
 
 import dev.cetera.disk.CorruptionException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -13,10 +14,13 @@ import org.jspecify.annotations.Nullable;
 /// A write transaction. No other can begin until it ends with [#commit] or [#rollback]. Confined to one thread at a
 /// time.
 public final class WriteTx implements Tx, AutoCloseable {
+    public static final int MAX_ANNOTATION_BYTES = 400;
+
     private final Bolt bolt;
     private final CommitVersion base;
     private final TreeMap<byte[], BucketWriter> writers = new TreeMap<>(Arrays::compareUnsigned);
     private @Nullable Tree rootTree;
+    private ByteBuffer annotation = Meta.NO_ANNOTATION;
     private boolean open = true;
 
     /// Takes ownership of one reference to the version.
@@ -89,6 +93,20 @@ public final class WriteTx implements Tx, AutoCloseable {
     @Override
     public long txid() {
         return base.meta().txid() + 1;
+    }
+
+    /// Stores a few bytes atomically with this commit, outside all buckets. They describe this commit alone: a later
+    /// commit that changes data, by this class or by bbolt, drops them unless it sets them again, and so does a copy
+    /// made by [ReadTx#readCopy].
+    public void annotate(ByteBuffer bytes) {
+        if (bytes.remaining() > MAX_ANNOTATION_BYTES) {
+            throw new IllegalArgumentException("annotation too large");
+        }
+        annotation = bytes.slice().asReadOnlyBuffer();
+    }
+
+    ByteBuffer annotation() {
+        return annotation;
     }
 
     /// Checks the base commit against the in-memory freelist.
