@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Bolt implements Closeable {
     private final Path path;
     private final FreelistForm form;
+    private final long pageMapFromBytes;
     private final OpenFile file;
     private final FileLength fileLength;
     private final PageWriter out;
@@ -37,22 +38,27 @@ public final class Bolt implements Closeable {
 
     private final PageRelocator pageRelocator;
 
+    /// The map of the newest commit. Its pages are neither free nor pending.
+    private PageMap pageMap;
+
     /// Superseded versions that may still have readers, oldest first. May be read without the write lock.
     private final Deque<CommitVersion> older = new ConcurrentLinkedDeque<>();
 
     /// The error that left the file's state unknown. Written under the write lock, and read without it.
     private volatile @Nullable IOException failure;
 
-    private Bolt(Path path, BoltOptions options, OpenFile file, CommitVersion newest, Freelist freelist)
+    private Bolt(Path path, BoltOptions options, OpenFile file, CommitVersion newest, PageMap pageMap)
             throws IOException {
         this.path = path;
         this.form = options.freelist();
+        this.pageMapFromBytes = options.pageMapFromBytes();
         this.file = file;
         this.fileLength = new FileLength(file.file(), options.shrinking());
         this.pageRelocator = new PageRelocator(options.shrinking());
         this.out = new PageWriter(file.file());
         this.newest = newest;
-        this.freelist = freelist;
+        this.pageMap = pageMap;
+        this.freelist = new Freelist(findFreePages(newest.pages(), newest.meta(), pageMap));
         updateFreeBytes();
     }
 
@@ -72,8 +78,7 @@ public final class Bolt implements Closeable {
             var meta = readValidMeta(opened, path);
             mapping = Mapping.of(opened, opened.file().size());
             var newest = new CommitVersion(path, meta, mapping);
-            var free = findFreePages(newest.pages(), meta);
-            var bolt = new Bolt(path, options, opened, newest, new Freelist(free));
+            var bolt = new Bolt(path, options, opened, newest, PageMap.read(newest.pages(), meta));
             // After a kill or a failed sync, the meta page just read may exist only in the page cache. Rewrite and sync
             // it before the pages that its commit freed are reused. Also sync the directory entry, in case the file is
             // new.
@@ -99,9 +104,14 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// Returns the unreachable pages. A stored freelist is not trusted: if it listed a page in use, that page's
-    /// data would be overwritten.
-    private static BitSet findFreePages(Pages pages, Meta meta) throws CorruptionException {
+    /// Returns the unreachable pages. A stored freelist is not trusted, because it has no checksum: if it listed a
+    /// page in use, that page's data would be overwritten.
+    private static BitSet findFreePages(Pages pages, Meta meta, PageMap map) throws CorruptionException {
+        if (map.exists()) {
+            var unreachable = map.unreachable(meta);
+            unreachable.andNot(map.ownPages());
+            return unreachable;
+        }
         var free = ReachablePages.free(pages, meta.root());
         if (meta.freelist() != Meta.NO_FREELIST) {
             // The freelist's own pages are in use until the next commit frees them.
@@ -243,9 +253,12 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// Returns the free and pending pages. Requires the write lock.
+    /// Returns the free and pending pages and those of the page map, all of which bbolt considers free. Requires the
+    /// write lock.
     long[] listedPages() {
-        return freelist.listed(List.of()).stream().mapToLong(page -> page).toArray();
+        var listed = freelist.listed(List.of());
+        listed.or(pageMap.ownPages());
+        return listed.stream().mapToLong(page -> page).toArray();
     }
 
     /// Commits the open [WriteTx]. The write lock stays held until [#end].
@@ -260,7 +273,9 @@ public final class Bolt implements Closeable {
             if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
                 moved = pageRelocator.move(tx, freelist);
             }
-            var meta = layOut(tx, spill);
+            long root = layOutTrees(tx, spill);
+            var nextMap = storesPageMap(spill) ? pageMap.next(spill, base.pages()) : pageMap.drop(spill);
+            var meta = finishLayout(tx, spill, root, nextMap);
             mapping = mappingFor(meta);
             spill.writeTo(out);
             progress = Progress.UNKNOWN;
@@ -268,6 +283,7 @@ public final class Bolt implements Closeable {
             writeMeta(meta);
             file.file().sync();
             spill.commit(meta.txid());
+            pageMap = nextMap;
             moved.run();
             fileLength.committed(base.meta());
             publish(new CommitVersion(path, meta, mapping));
@@ -303,7 +319,7 @@ public final class Bolt implements Closeable {
         }
     }
 
-    private Meta layOut(WriteTx tx, Spill spill) throws CorruptionException {
+    private static long layOutTrees(WriteTx tx, Spill spill) throws CorruptionException {
         var old = tx.base().meta();
         long root = tx.spill(spill);
         if (old.freelist() != Meta.NO_FREELIST) {
@@ -311,6 +327,16 @@ public final class Bolt implements Closeable {
             spill.free(new Freelist.Run(
                     old.freelist(), Math.toIntExact(pages.runBytes(old.freelist()) / pages.pageSize())));
         }
+        return root;
+    }
+
+    private boolean storesPageMap(Spill spill) {
+        return form == FreelistForm.NOT_STORED
+                && (pageMap.exists() || spill.highWater() * newest.meta().pageSize() >= pageMapFromBytes);
+    }
+
+    private Meta finishLayout(WriteTx tx, Spill spill, long root, PageMap map) {
+        var old = tx.base().meta();
         long list = switch (form) {
             case STORED -> spill.writeFreelist();
             case NOT_STORED -> Meta.NO_FREELIST;
@@ -318,7 +344,8 @@ public final class Bolt implements Closeable {
         if (pageRelocator.mayTruncate()) {
             spill.lowerHighWater(pageRelocator.minTruncatedPages(old.pageSize()));
         }
-        return new Meta(old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid(), tx.annotation());
+        return new Meta(
+                old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid(), tx.annotation(), map.root());
     }
 
     /// Grows the file to the commit's high-water mark if necessary, and returns a retained mapping that covers it.

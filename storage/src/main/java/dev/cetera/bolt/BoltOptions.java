@@ -4,8 +4,11 @@ package dev.cetera.bolt;
 ///
 /// @param pageSize the page size of a new file in bytes, a power of two from 1024 to 65536; an existing file keeps its
 ///     own
-public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shrinking) {
-    public static final BoltOptions DEFAULTS = new BoltOptions(4096, FreelistForm.NOT_STORED, ShrinkPolicy.NEVER);
+/// @param pageMapFromBytes the file size from which commits store a map of the pages in use, so that opening the
+///     file need not read them all. A file that has a map keeps it at any size. Not for [FreelistForm#STORED].
+public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shrinking, long pageMapFromBytes) {
+    public static final BoltOptions DEFAULTS =
+            new BoltOptions(4096, FreelistForm.NOT_STORED, ShrinkPolicy.NEVER, 64 << 20);
 
     public BoltOptions {
         if (pageSize < 1024 || pageSize > 65536 || Integer.bitCount(pageSize) != 1) {
@@ -14,14 +17,18 @@ public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shri
     }
 
     public BoltOptions withPageSize(int bytes) {
-        return new BoltOptions(bytes, freelist, shrinking);
+        return new BoltOptions(bytes, freelist, shrinking, pageMapFromBytes);
     }
 
     public BoltOptions withFreelist(FreelistForm form) {
-        return new BoltOptions(pageSize, form, shrinking);
+        return new BoltOptions(pageSize, form, shrinking, pageMapFromBytes);
     }
 
     public BoltOptions withShrinking(ShrinkPolicy how) {
-        return new BoltOptions(pageSize, freelist, how);
+        return new BoltOptions(pageSize, freelist, how, pageMapFromBytes);
+    }
+
+    public BoltOptions withPageMapFrom(long bytes) {
+        return new BoltOptions(pageSize, freelist, shrinking, bytes);
     }
 }

@@ -10,6 +10,7 @@ import java.util.zip.CRC32C;
 /// page header 16 | magic u32 | version u32 | page size u32 | flags u32 | root u64 | sequence u64
 ///                | freelist u64 | high-water mark u64 | txid u64 | FNV-1a of the 56 bytes before it u64
 ///                | annotation length u16 | annotation | CRC-32C of all bytes since the page header u32
+/// at offset 500  | page map ID u32 | its CRC-32C u32 | CRC-32C of these two fields and bbolt's u32
 /// ```
 ///
 /// bbolt's format ends with the FNV-1a hash. bbolt ignores the rest of the page and zeroes it when it commits.
@@ -17,11 +18,20 @@ import java.util.zip.CRC32C;
 /// @param freelist the ID of the freelist page, or [#NO_FREELIST]
 /// @param highWater the ID of the first page beyond the allocated part of the file
 /// @param annotation see [WriteTx#annotate]; read-only
-record Meta(int pageSize, long root, long sequence, long freelist, long highWater, long txid, ByteBuffer annotation) {
+/// @param pageMap the link to this commit's [PageMap], or [PageMap.Link#NONE]
+record Meta(
+        int pageSize,
+        long root,
+        long sequence,
+        long freelist,
+        long highWater,
+        long txid,
+        ByteBuffer annotation,
+        PageMap.Link pageMap) {
     static final long NO_FREELIST = -1;
     static final ByteBuffer NO_ANNOTATION = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
-    /// The size of a disk sector, which holds the meta and its annotation.
+    /// The size of a disk sector, which holds the meta, its annotation and the link to its page map.
     static final int SECTOR_BYTES = 512;
 
     /// The combined size of the page header and the meta, in bytes.
@@ -31,6 +41,8 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
     private static final int VERSION = 2;
     private static final int BODY = 16;
     private static final int CHECKSUM = 72;
+    private static final int PAGE_MAP = 500;
+    private static final int PAGE_MAP_CRC = 508;
 
     /// The width of a valid transaction ID. It is never reached in practice, and leaves headroom against overflow.
     private static final int TXID_BITS = 62;
@@ -69,7 +81,23 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
                 page.getLong(at + 48),
                 page.getLong(at + 56),
                 txid,
-                decodeAnnotation(page, at)));
+                decodeAnnotation(page, at),
+                decodePageMap(page, at)));
+    }
+
+    /// Returns no link if it is absent, damaged or left over from another commit.
+    private static PageMap.Link decodePageMap(ByteBuffer page, int at) {
+        if (page.limit() < at + SECTOR_BYTES || page.getInt(at + PAGE_MAP_CRC) != pageMapCrc(page, at)) {
+            return PageMap.Link.NONE;
+        }
+        return new PageMap.Link(page.getInt(at + PAGE_MAP), page.getInt(at + PAGE_MAP + Integer.BYTES));
+    }
+
+    private static int pageMapCrc(ByteBuffer page, int at) {
+        var crc = new CRC32C();
+        crc.update(page.slice(at + BODY, END - BODY));
+        crc.update(page.slice(at + PAGE_MAP, PAGE_MAP_CRC - PAGE_MAP));
+        return (int) crc.getValue();
     }
 
     /// Returns no annotation if it is absent or damaged.
@@ -116,6 +144,10 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
             page.putShort(END, (short) length).put(start, annotation, 0, length);
             page.putInt(start + length, crc(page, BODY, start + length));
         }
+        if (!pageMap.equals(PageMap.Link.NONE)) {
+            page.putInt(PAGE_MAP, pageMap.page()).putInt(PAGE_MAP + Integer.BYTES, pageMap.crc());
+            page.putInt(PAGE_MAP_CRC, pageMapCrc(page, 0));
+        }
     }
 
     /// Returns the size up to the high-water mark, in bytes.
@@ -123,9 +155,9 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
         return highWater * pageSize;
     }
 
-    /// Returns the meta for a copy of the file, which has no annotation.
+    /// Returns the meta for a copy of the file, which has no annotation and no page map.
     Meta forCopy(long newTxid) {
-        return new Meta(pageSize, root, sequence, freelist, highWater, newTxid, NO_ANNOTATION);
+        return new Meta(pageSize, root, sequence, freelist, highWater, newTxid, NO_ANNOTATION, PageMap.Link.NONE);
     }
 
     private static long checksum(ByteBuffer page, int at) {

@@ -40,7 +40,8 @@ final class NewFile {
     private static byte[] image(int pageSize) {
         var image = ByteBuffer.allocate(PAGES * pageSize).order(ByteOrder.LITTLE_ENDIAN);
         for (int i = 0; i < Pages.FIRST; i++) {
-            new Meta(pageSize, ROOT, 0, FREELIST, PAGES, i, Meta.NO_ANNOTATION).encode(image.slice(i * pageSize, pageSize), i);
+            new Meta(pageSize, ROOT, 0, FREELIST, PAGES, i, Meta.NO_ANNOTATION, PageMap.Link.NONE)
+                    .encode(image.slice(i * pageSize, pageSize), i);
         }
         image.putLong(FREELIST * pageSize, FREELIST).putShort(FREELIST * pageSize + 8, Page.FREELIST);
         image.putLong(ROOT * pageSize, ROOT).putShort(ROOT * pageSize + 8, Page.LEAF);

@@ -90,9 +90,17 @@ public final class ReadTx implements Tx, Closeable {
     @Override
     public List<String> check() throws CorruptionException {
         checkOpen();
+        return Checker.check(version.pages(), version.meta(), storedFreePages());
+    }
+
+    /// Returns the pages that the commit's freelist or page map declares unused, or null if it has neither.
+    private long @Nullable [] storedFreePages() throws CorruptionException {
         var meta = version.meta();
-        long[] free = meta.freelist() == Meta.NO_FREELIST ? null : FreelistPage.read(version.pages(), meta.freelist());
-        return Checker.check(version.pages(), meta, free);
+        if (meta.freelist() != Meta.NO_FREELIST) {
+            return FreelistPage.read(version.pages(), meta.freelist());
+        }
+        var map = PageMap.read(version.pages(), meta);
+        return map.exists() ? map.unreachable(meta).stream().asLongStream().toArray() : null;
     }
 
     /// Returns the [annotation][WriteTx#annotate] of this commit, which is empty if it has none.

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the nodes of one commit as pages, children before parents, on pages that no earlier commit uses. Nothing is
@@ -23,17 +24,14 @@ final class Spill {
     /// A branch element: the first key and the ID of a child page.
     record Piece(byte[] firstKey, long number) {}
 
-    /// The contents of one page and its overflow pages: a node's elements from `from` to `to`, or the freelist.
-    private record Image(Run place, @Nullable Node node, int from, int to, BitSet freelist) {}
-
-    private static final BitSet NO_FREELIST = new BitSet();
+    /// One page and its overflow pages, and the code that serializes them at a buffer's position.
+    private record Image(Run place, Consumer<ByteBuffer> encoder) {}
 
     private final Freelist freelist;
     private final int pageSize;
     private final List<Run> allocated = new ArrayList<>();
     private final List<Run> freed = new ArrayList<>();
     private final List<Image> images = new ArrayList<>();
-    private @Nullable Run freelistRun;
 
     /// The trailing free pages that this commit removes from the file.
     private @Nullable Run truncated;
@@ -117,7 +115,7 @@ final class Spill {
             bytes += node.elementBytes(i);
         }
         var place = allocate(Math.toIntExact((bytes + pageSize - 1) / pageSize));
-        images.add(new Image(place, node, from, to, NO_FREELIST));
+        images.add(new Image(place, out -> encode(out, node, from, to, place.first(), place.pages())));
         return new Piece(from < to ? node.keys[from] : new byte[0], place.first());
     }
 
@@ -127,8 +125,41 @@ final class Spill {
     long writeFreelist() {
         long listed =
                 freelist.listedPages() + freed.stream().mapToLong(Run::pages).sum();
-        freelistRun = allocate(FreelistPage.pagesFor(listed, pageSize));
-        return freelistRun.first();
+        var place = allocate(FreelistPage.pagesFor(listed, pageSize));
+        long first = place.first();
+        images.add(new Image(place, out -> FreelistPage.encode(out, first, place.pages(), freelist.listed(freed))));
+        return first;
+    }
+
+    /// Allocates one page outside the trees. The caller may modify its contents until [#writeTo].
+    ///
+    /// @return the ID of the page
+    long writePage(byte[] contents) {
+        var place = allocate(1);
+        images.add(new Image(place, out -> out.put(contents)));
+        return place.first();
+    }
+
+    /// Returns the runs laid out so far.
+    List<Run> writtenRuns() {
+        return images.stream().map(Image::place).toList();
+    }
+
+    /// Returns the runs freed so far.
+    List<Run> freedRuns() {
+        return List.copyOf(freed);
+    }
+
+    /// Returns the pages that are neither free, pending nor freed so far. Takes time proportional to the file.
+    BitSet reachable() {
+        var pages = freelist.listed(freed);
+        pages.flip((int) Pages.FIRST, (int) highWater);
+        return pages;
+    }
+
+    /// Returns the number of pages below the high-water mark that cannot be allocated.
+    long unfreePages() {
+        return highWater - freelist.freePages();
     }
 
     /// Lowers the high-water mark past the trailing free pages if there are at least `minPages`. Must follow all
@@ -174,18 +205,11 @@ final class Spill {
 
     /// Writes all pages in ascending order, coalescing adjacent ones.
     void writeTo(PageWriter out) throws IOException {
-        if (freelistRun != null) {
-            images.add(new Image(freelistRun, null, 0, 0, freelist.listed(freed)));
-        }
         images.sort(Comparator.comparingLong(image -> image.place.first()));
         for (var image : images) {
             var place = image.place;
             var bytes = out.reserve(place.first() * pageSize, place.pages() * (long) pageSize);
-            if (image.node == null) {
-                FreelistPage.encode(bytes, place.first(), place.pages(), image.freelist);
-            } else {
-                encode(bytes, image.node, image.from, image.to, place.first(), place.pages());
-            }
+            image.encoder.accept(bytes);
             out.written();
         }
         out.flush();

@@ -5,7 +5,8 @@
 /// new pages, syncs, writes the older of the two meta pages, and syncs again. Readers therefore need no lock, and a
 /// power loss leaves either the old or the new state. `Page` reads and validates a page on disk, `Node` is a page being
 /// modified, and `Tree` holds one bucket's nodes. `Spill` serializes nodes to pages, `Freelist` tracks unused pages,
-/// and `CommitVersion` tracks the readers of each commit.
+/// and `CommitVersion` tracks the readers of each commit. In a large file, each commit also updates a `PageMap`, from
+/// which the next open learns the free pages without reading the trees.
 ///
 /// A file with much free space shrinks online ([ShrinkPolicy]) in three steps. Any commit may perform them, and each is
 /// crash-safe on its own:

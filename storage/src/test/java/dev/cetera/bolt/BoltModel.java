@@ -36,7 +36,20 @@ final class BoltModel {
                 random.nextInt(4) / 10.0,
                 pageSize * random.nextLong(1, 40),
                 pageSize * random.nextLong(1, 200));
-        return new BoltOptions(pageSize, anyForm(random), random.nextInt(4) == 0 ? ShrinkPolicy.NEVER : shrinking);
+        return new BoltOptions(
+                pageSize,
+                anyForm(random),
+                random.nextInt(4) == 0 ? ShrinkPolicy.NEVER : shrinking,
+                anyPageMapThreshold(random));
+    }
+
+    /// A page map from the first commit, from a later one, or never.
+    static long anyPageMapThreshold(Random random) {
+        return switch (random.nextInt(4)) {
+            case 0 -> Long.MAX_VALUE;
+            case 1 -> 40 << 10;
+            default -> 0;
+        };
     }
 
     static byte[] name(String text) {

@@ -38,6 +38,9 @@ public final class FileSimulation {
     /// One in this many process lifetimes ends with a failed sync, unless it crashes first.
     private static final int FAILED_SYNC_ONE_IN = 3;
 
+    /// One in this many process lifetimes starts a page map, which the file keeps from then on.
+    private static final int PAGE_MAP_ONE_IN = 4;
+
     /// The number of disk operations that reopening a file takes before the first commit.
     private static final int OPEN_OPERATIONS = 3;
 
@@ -136,7 +139,7 @@ public final class FileSimulation {
 
     /// Opens the file and checks that committed data is present and that an interrupted commit is atomic.
     private Bolt open() throws IOException {
-        var bolt = Bolt.open(disk, FILE, OPTIONS);
+        var bolt = Bolt.open(disk, FILE, random.nextInt(PAGE_MAP_ONE_IN) == 0 ? OPTIONS.withPageMapFrom(0) : OPTIONS);
         var found = contents(bolt);
         ReferenceLog.check(
                 found.equals(committed) || found.equals(attempted),

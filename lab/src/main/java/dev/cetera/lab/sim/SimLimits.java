@@ -99,12 +99,16 @@ record SimLimits(
     }
 
     /// Creates an empty backend with small pages, as an interrupted first start on a system with that page size
-    /// would leave it.
+    /// would leave it. It has a page map, which is otherwise only for large files.
     static void putSmallPages(FakeDisk disk) {
         var made = new FakeDisk(1);
         var file = Path.of("/db");
         try {
-            Bolt.open(made, file, BoltOptions.DEFAULTS.withPageSize(SMALL_PAGE)).close();
+            var options = BoltOptions.DEFAULTS.withPageSize(SMALL_PAGE).withPageMapFrom(0);
+            try (var bolt = Bolt.open(made, file, options);
+                    var tx = bolt.write()) {
+                tx.commit();
+            }
             disk.put(DATABASE, made.bytes(file));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);

@@ -1,0 +1,261 @@
+package dev.cetera.bolt;
+
+import dev.cetera.bolt.Freelist.Run;
+import dev.cetera.disk.CorruptionException;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/// A stored bitmap of the pages that one commit's trees use, which saves [Bolt#open] the walk of the whole file.
+/// Immutable.
+///
+/// ```
+/// leaf       page header 16             | one bit per page
+/// directory  page header 16, with count | link to the next directory page | count x link to a leaf
+/// link       page ID u32 | CRC-32C of that page u32
+/// ```
+///
+/// The meta page links to the first directory page. The map is copy-on-write like the trees: a commit writes the
+/// directory and the leaves that it changes. With pages of 4 KiB, a leaf covers 127 MiB and a directory page
+/// 63 GiB.
+///
+/// The map's own pages are not marked in it. They are unreachable, so bbolt treats them as free and may overwrite
+/// them, even without completing a commit. The checksums reveal that, and the map is then ignored.
+final class PageMap {
+    /// The absence of a map.
+    static final PageMap NONE = new PageMap(List.of(), List.of());
+
+    /// The page type, which bbolt does not use. Another format needs another type.
+    private static final short TYPE = 0x100;
+
+    private static final int LINK_BYTES = 2 * Integer.BYTES;
+
+    /// A reference to a page of the map, with the checksum of its contents.
+    record Link(int page, int crc) {
+        static final Link NONE = new Link(0, 0);
+    }
+
+    /// A part of the bitmap, which is never modified, and its location.
+    private record Leaf(BitSet bits, Link link) {}
+
+    private final List<Link> directory;
+    private final List<Leaf> leaves;
+
+    private PageMap(List<Link> directory, List<Leaf> leaves) {
+        this.directory = directory;
+        this.leaves = leaves;
+    }
+
+    boolean exists() {
+        return !directory.isEmpty();
+    }
+
+    /// Returns the link for the meta page.
+    Link root() {
+        return exists() ? directory.getFirst() : Link.NONE;
+    }
+
+    /// Returns the pages that hold the map itself.
+    BitSet ownPages() {
+        var own = new BitSet();
+        directory.forEach(link -> own.set(link.page));
+        leaves.forEach(leaf -> own.set(leaf.link.page));
+        return own;
+    }
+
+    /// Returns the pages below the high-water mark that no tree uses, including [#ownPages].
+    BitSet unreachable(Meta meta) {
+        var pages = reachable(meta.pageSize());
+        pages.flip((int) Pages.FIRST, (int) meta.highWater());
+        return pages;
+    }
+
+    private BitSet reachable(int pageSize) {
+        int leafBytes = pageSize - Page.HEADER;
+        var all = ByteBuffer.allocate(leaves.size() * leafBytes);
+        for (int i = 0; i < leaves.size(); i++) {
+            all.put(i * leafBytes, leaves.get(i).bits.toByteArray());
+        }
+        return BitSet.valueOf(all);
+    }
+
+    private static int pagesPerLeaf(int pageSize) {
+        return (pageSize - Page.HEADER) * Byte.SIZE;
+    }
+
+    private static int linksPerPage(int pageSize) {
+        return Math.min(Short.MAX_VALUE, (pageSize - Page.HEADER) / LINK_BYTES - 1);
+    }
+
+    // Reading
+
+    /// Returns the map of a commit, or [#NONE] if it has none or the map is damaged.
+    static PageMap read(Pages pages, Meta meta) {
+        if (meta.pageMap().equals(Link.NONE) || meta.freelist() != Meta.NO_FREELIST) {
+            return NONE;
+        }
+        try {
+            var map = readLinked(pages, meta.pageMap());
+            var reachable = map.reachable(meta.pageSize());
+            boolean plausible = reachable.nextSetBit(0) >= Pages.FIRST
+                    && reachable.length() <= meta.highWater()
+                    && !reachable.intersects(map.ownPages());
+            return plausible ? map : NONE;
+        } catch (CorruptionException _) {
+            return NONE; // the map is derived, and the trees have the same information
+        }
+    }
+
+    private static PageMap readLinked(Pages pages, Link first) throws CorruptionException {
+        var directory = new ArrayList<Link>();
+        var leaves = new ArrayList<Leaf>();
+        var seen = new BitSet();
+        long maxLeaves = Math.ceilDiv(pages.highWater(), pagesPerLeaf(pages.pageSize()));
+        for (var next = first; !next.equals(Link.NONE); ) {
+            directory.add(next);
+            var page = readPage(pages, next, seen);
+            int count = page.getShort(10);
+            if (count < 1 || count > linksPerPage(pages.pageSize()) || leaves.size() + count > maxLeaves) {
+                throw pages.corrupt(-1, "invalid length of the page map");
+            }
+            next = new Link(page.getInt(), page.getInt());
+            for (int i = 0; i < count; i++) {
+                var link = new Link(page.getInt(), page.getInt());
+                leaves.add(new Leaf(BitSet.valueOf(readPage(pages, link, seen)), link));
+            }
+        }
+        return new PageMap(directory, leaves);
+    }
+
+    /// Returns a verified copy of a page, positioned after its header.
+    private static ByteBuffer readPage(Pages pages, Link link, BitSet seen) throws CorruptionException {
+        long offset = pages.offset(link.page);
+        var bytes = pages.map().asSlice(offset, pages.pageSize()).toArray(ValueLayout.JAVA_BYTE);
+        var page = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        if (crc(bytes) != link.crc || page.getShort(8) != TYPE || seen.get(link.page)) {
+            throw pages.corrupt(offset, "page " + link.page + " is not part of the page map");
+        }
+        seen.set(link.page);
+        return page.position(Page.HEADER);
+    }
+
+    private static int crc(byte[] page) {
+        var crc = new CRC32C();
+        crc.update(page);
+        return (int) crc.getValue();
+    }
+
+    // Writing
+
+    /// Lays out the map of the next commit, whose trees must be laid out already, and frees the replaced pages.
+    ///
+    /// @param base the pages of the commit that this map describes
+    /// @throws CorruptionException if the commit frees a page that is not in use
+    PageMap next(Spill spill, Pages base) throws CorruptionException {
+        var changed = exists() ? changedLeaves(spill, base) : allLeaves(spill.reachable(), base.pageSize());
+        int count = Math.max(leaves.size(), changed.isEmpty() ? 0 : changed.lastKey() + 1);
+        while (count > 1 && bits(changed, count - 1).isEmpty()) {
+            count--;
+        }
+        // A leaf beyond this page moves to a free page before it, so that it does not keep the file from shrinking.
+        long compactEnd = spill.unfreePages();
+        var nextLeaves = new ArrayList<Leaf>(count);
+        for (int i = 0; i < count; i++) {
+            if (i < leaves.size() && !changed.containsKey(i) && leaves.get(i).link.page < compactEnd) {
+                nextLeaves.add(leaves.get(i));
+            } else {
+                var bits = bits(changed, i);
+                nextLeaves.add(new Leaf(bits, write(spill, newPage(base, 0).put(bits.toByteArray()))));
+            }
+        }
+        for (int i = 0; i < leaves.size(); i++) {
+            var link = leaves.get(i).link;
+            if (i >= count || !nextLeaves.get(i).link.equals(link)) {
+                spill.free(new Run(link.page, 1));
+            }
+        }
+        directory.forEach(link -> spill.free(new Run(link.page, 1)));
+        return new PageMap(writeDirectory(spill, base, nextLeaves), nextLeaves);
+    }
+
+    /// Frees all pages of the map, for a commit that stores none.
+    PageMap drop(Spill spill) {
+        ownPages().stream().forEach(page -> spill.free(new Run(page, 1)));
+        return NONE;
+    }
+
+    private BitSet bits(TreeMap<Integer, BitSet> changed, int leaf) {
+        return changed.getOrDefault(leaf, leaf < leaves.size() ? leaves.get(leaf).bits : new BitSet());
+    }
+
+    private static TreeMap<Integer, BitSet> allLeaves(BitSet reachable, int pageSize) {
+        var all = new TreeMap<Integer, BitSet>();
+        int span = pagesPerLeaf(pageSize);
+        for (long from = 0; from < reachable.length(); from += span) {
+            all.put(all.size(), reachable.get((int) from, (int) Math.min(from + span, reachable.length())));
+        }
+        return all;
+    }
+
+    private TreeMap<Integer, BitSet> changedLeaves(Spill spill, Pages base) throws CorruptionException {
+        var changed = new TreeMap<Integer, BitSet>();
+        for (var run : spill.freedRuns()) {
+            mark(changed, run, false, base);
+        }
+        for (var run : spill.writtenRuns()) {
+            mark(changed, run, true, base);
+        }
+        return changed;
+    }
+
+    private void mark(TreeMap<Integer, BitSet> changed, Run run, boolean used, Pages base) throws CorruptionException {
+        int span = pagesPerLeaf(base.pageSize());
+        for (int page = (int) run.first(); page < run.first() + run.pages(); page++) {
+            var bits = changed.computeIfAbsent(
+                    page / span,
+                    leaf -> leaf < leaves.size() ? (BitSet) leaves.get(leaf).bits.clone() : new BitSet());
+            if (bits.get(page % span) == used) {
+                // Only a damaged tree refers to a free page. Freeing it again would allocate it twice.
+                throw base.corrupt(-1, "page " + page + (used ? ": multiple references" : ": already freed"));
+            }
+            bits.set(page % span, used);
+        }
+    }
+
+    /// Lays out the directory from its last page to its first, because each holds the checksum of the next.
+    private static List<Link> writeDirectory(Spill spill, Pages base, List<Leaf> leaves) {
+        var directory = new ArrayList<Link>();
+        int perPage = linksPerPage(base.pageSize());
+        var next = Link.NONE;
+        for (int from = (leaves.size() - 1) / perPage * perPage; from >= 0; from -= perPage) {
+            var part = leaves.subList(from, Math.min(from + perPage, leaves.size()));
+            var page = newPage(base, part.size()).putInt(next.page).putInt(next.crc);
+            for (var leaf : part) {
+                page.putInt(leaf.link.page).putInt(leaf.link.crc);
+            }
+            next = write(spill, page);
+            directory.addFirst(next);
+        }
+        return directory;
+    }
+
+    private static ByteBuffer newPage(Pages base, int count) {
+        return ByteBuffer.allocate(base.pageSize())
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putShort(8, TYPE)
+                .putShort(10, (short) count)
+                .position(Page.HEADER);
+    }
+
+    private static Link write(Spill spill, ByteBuffer page) {
+        var bytes = page.array();
+        long number = spill.writePage(bytes);
+        page.putLong(0, number);
+        return new Link((int) number, crc(bytes));
+    }
+}
