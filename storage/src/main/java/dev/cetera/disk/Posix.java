@@ -42,6 +42,7 @@ final class Posix {
 
     private static final int LOCK_EX = 2;
     private static final int LOCK_NB = 4;
+    private static final int LOCK_UN = 8;
     private static final int F_OFD_SETLK = 37;
     private static final int F_SETSIG = 10;
     private static final int F_SETLEASE = 1024;
@@ -217,6 +218,12 @@ final class Posix {
         }
     }
 
+    /// Releases a flock(2) lock. Closing the descriptor does not, as long as a mapping of the file remains.
+    static void releaseFlock(int fd) {
+        // After a failure, the lock ends with the last mapping.
+        var _ = call(state -> (int) Call.FLOCK.invokeExact(state, fd, LOCK_UN));
+    }
+
     /// Returns whether the file's link count is zero, or false if that cannot be determined.
     static boolean isUnlinked(int fd) throws IOException {
         var file = Path.of("/proc/self/fd/" + fd);
@@ -242,18 +249,20 @@ final class Posix {
         checked(call(state -> (int) Call.MLOCK.invokeExact(state, mapping.address(), mapping.byteSize())), path);
     }
 
-    /// Creates a shared read-only mapping from the start of the file. It is unmapped when the arena closes.
+    /// Creates a shared read-only mapping from the start of the file. Closing the arena passes it to [Unmapper].
     static MemorySegment map(int fd, long length, Arena arena, Path path) throws IOException {
         long address = checked(
                 call(state -> (long) Call.MMAP.invokeExact(state, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
         return MemorySegment.ofAddress(address)
-                .reinterpret(length, arena, _ -> {
-                    var result = call(state -> (int) Call.MUNMAP.invokeExact(state, address, length));
-                    if (result.failed()) {
-                        throw new IllegalStateException("munmap: errno " + result.errno);
-                    }
-                })
+                .reinterpret(length, arena, _ -> Unmapper.unmap(address, length))
                 .asReadOnly();
+    }
+
+    static void unmap(long address, long length) {
+        var result = call(state -> (int) Call.MUNMAP.invokeExact(state, address, length));
+        if (result.failed()) {
+            throw new IllegalStateException("munmap: errno " + result.errno);
+        }
     }
 
     /// Retries a call while it fails with EINTR. The JVM's signal handlers set `SA_RESTART`, but tmpfs, FUSE and

@@ -183,6 +183,9 @@ final class PosixFile implements DiskFile {
                 if (mappings.stream().anyMatch(MemorySegment.Scope::isAlive)) {
                     Posix.close(open, path);
                 } else {
+                    if (!mappings.isEmpty()) {
+                        Posix.releaseFlock(open); // the Unmapper may not have finished
+                    }
                     closing.close(open, path);
                 }
             }
