@@ -29,11 +29,11 @@ public final class Reclaimer implements Closeable {
 
     private static final long PAUSE_NANOS = 250_000_000;
 
-    /// A step frees at least the backlog divided by this number, so that it keeps up with any rate of deletion.
+    /// A step frees at least the size of the files queued behind the current one, divided by this number. It thus
+    /// keeps up with any rate of deletion, while a single file of any size is freed at the minimum rate.
     private static final int MAX_STEPS = 256;
 
-    /// Files are held only while the free space is at least this multiple of their size, or their size plus
-    /// [#RESERVE_BYTES].
+    /// Files are held only while the free space is at least this multiple of their size, or [#RESERVE_BYTES].
     static final int FREE_SPACE_FACTOR = 8;
 
     /// More than a member writes between two steps. By the factor alone, a backend of 8 GB would need 64 GB of free
@@ -107,7 +107,7 @@ public final class Reclaimer implements Closeable {
     private boolean hasSpaceFor(DeletedFile file) {
         long held = file.bytes + waitingBytes();
         long free = freeBytesIn.applyAsLong(directoryOf(file));
-        return held <= Math.max(free / FREE_SPACE_FACTOR, free - RESERVE_BYTES);
+        return free >= RESERVE_BYTES || held <= free / FREE_SPACE_FACTOR;
     }
 
     private static Path directoryOf(DeletedFile file) {
@@ -161,7 +161,7 @@ public final class Reclaimer implements Closeable {
     }
 
     private void truncateStep(DeletedFile file) {
-        long remaining = file.bytes - Math.max(STEP_BYTES, (file.bytes + waitingBytes()) / MAX_STEPS);
+        long remaining = file.bytes - Math.max(STEP_BYTES, waitingBytes() / MAX_STEPS);
         try {
             if (remaining > 0) {
                 if (!file.forGood) {

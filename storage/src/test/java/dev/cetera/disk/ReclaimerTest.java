@@ -143,6 +143,17 @@ class ReclaimerTest {
     }
 
     @Test
+    void aFileThatIsBeingUnmappedIsHeld() throws IOException {
+        long size = 256 * Unmapper.STEP_BYTES;
+        try (var file = make("db", size);
+                var arena = Arena.ofConfined()) {
+            file.map(size, arena);
+            disk.delete(file.path());
+        }
+        assertThat(held()).containsExactly(size);
+    }
+
+    @Test
     void nothingIsHeldOfADiskThatHasLittleRoom() throws IOException {
         freeBytes = 2 * LARGE * Reclaimer.FREE_SPACE_FACTOR;
         for (var name : List.of("a", "b", "c")) {
@@ -157,23 +168,24 @@ class ReclaimerTest {
     }
 
     @Test
-    void aLargeBackendIsHeldWhileItsSizeAndTheReserveAreFree() throws IOException {
+    void aLargeBackendIsFreedAtTheMinimumRateWhileTheReserveIsFree() throws IOException {
         long size = 2048 * STEP;
-        freeBytes = size + Reclaimer.RESERVE_BYTES;
+        freeBytes = Reclaimer.RESERVE_BYTES;
         delete("db", size);
         step();
-        assertThat(held()).containsExactly(2040 * STEP);
+        assertThat(held()).containsExactly(size - STEP);
 
-        freeBytes = 2040 * STEP + Reclaimer.RESERVE_BYTES - 1;
+        freeBytes = Reclaimer.RESERVE_BYTES - 1;
         step();
         assertThat(held()).isEmpty();
     }
 
     @Test
-    void theMoreIsHeldTheLongerAreTheSteps() throws IOException {
-        delete("a", 1024 * STEP);
+    void theMoreIsQueuedTheLongerAreTheSteps() throws IOException {
+        delete("a", 100 * STEP);
+        delete("b", 1024 * STEP);
         step();
-        assertThat(held()).containsExactly(1020 * STEP);
+        assertThat(held()).containsExactly(96 * STEP, 1024 * STEP);
     }
 
     @Test
