@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.api.etcdserverpb.HashRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
@@ -16,13 +17,17 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
+import dev.cetera.disk.Disk;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.schema.Snapshot;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -108,6 +113,50 @@ class HandOverInteropTest {
         try (var rawConnection = new RawConnection(member)) {
             assertSame(rawConnection.hash(), ours);
             rawConnection.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
+        }
+    }
+
+    /// A file of this size has a page map, in pages that etcd takes for free ones and overwrites.
+    @Test
+    void aRealEtcdAndThisProgramTakeTurnsWithALargeFile() throws Exception {
+        Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
+        Path db = member.dataDir().resolve("member/snap/db");
+        member.start(Program.underTest());
+        HashKVResponse last;
+        try (var rawConnection = new RawConnection(member)) {
+            rawConnection.putAll(700, i -> put("big/" + i, "v" + i + "x".repeat(100_000)));
+            Await.await("the file is large", Duration.ofSeconds(30), () -> dbSize(rawConnection) > 70_000_000);
+            last = rawConnection.hash();
+        }
+        member.kill();
+        assertThat(hasPageMap(db)).isTrue();
+
+        for (int turn = 0; turn < 3; turn++) {
+            boolean ours = turn > 0;
+            member.start(ours ? Program.underTest() : Program.etcd());
+            try (var rawConnection = new RawConnection(member)) {
+                assertSame(rawConnection.hash(), last);
+                String value = "turn " + turn + "x".repeat(2_000);
+                rawConnection.putAll(200, i -> put("small/" + i, value));
+                last = rawConnection.hash();
+                // Hash commits the backend.
+                var _ = MaintenanceGrpc.newBlockingStub(rawConnection.channel()).hash(HashRequest.getDefaultInstance());
+            }
+            member.kill();
+            assertThat(hasPageMap(db)).isEqualTo(ours);
+            assertGoBoltReads(member, last.getHeader().getRevision(), 700);
+            try (var file = Snapshot.of(Disk.real(), db)) {
+                assertThat(file.check()).isEmpty();
+            }
+        }
+    }
+
+    /// Returns whether the newer meta page has a link to a page map.
+    private static boolean hasPageMap(Path db) throws IOException {
+        try (InputStream in = Files.newInputStream(db)) {
+            var metas = ByteBuffer.wrap(in.readNBytes(8192)).order(ByteOrder.LITTLE_ENDIAN);
+            int newer = metas.getLong(64) > metas.getLong(4096 + 64) ? 0 : 4096;
+            return metas.getInt(newer + 500) != 0;
         }
     }
 
