@@ -9,6 +9,7 @@ import dev.cetera.disk.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -31,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// they open a snapshot, so they never miss it. ([Bucket#KEY] has no overlay, because its reader, `mvcc`, keeps its own
 /// tail.)
 ///
-/// Locks: `commitLock` guards writes to the file and is held for a whole commit; `swapLock` guards swapping the file
-/// and is held only briefly.
+/// Locks, in the order of acquisition: `defragmentLock` is held for a whole defragmentation; `commitLock` guards writes
+/// to the file and is held for a whole commit; `swapLock` guards swapping the file and is held only briefly.
 public final class Backend implements Closeable {
     /// Revision keys only ascend, so their pages can be filled almost completely, as in etcd.
     private static final double ASCENDING_FILL = 0.9;
@@ -42,6 +43,7 @@ public final class Backend implements Closeable {
     private final BoltOptions options;
     private final PendingChanges pending;
     private final Map<Bucket, NavigableMap<byte[], Change>> overlay = new EnumMap<>(Bucket.class);
+    private final ReentrantLock defragmentLock = new ReentrantLock();
     private final ReentrantLock commitLock = new ReentrantLock();
     private final ReentrantReadWriteLock swapLock = new ReentrantReadWriteLock();
     private volatile Bolt bolt;
@@ -60,6 +62,11 @@ public final class Backend implements Closeable {
 
     /// Whether the annotation has changed since the last commit. Guarded by `commitLock`.
     private boolean annotated;
+
+    /// Whether a defragmentation is copying the file. Set under `commitLock`, so no purge overlaps the copy.
+    private volatile boolean defragmenting;
+
+    private volatile boolean defragmentationStopped;
 
     private Backend(Disk disk, Path path, BoltOptions options, Bolt bolt) throws IOException {
         this.disk = disk;
@@ -220,7 +227,7 @@ public final class Backend implements Closeable {
         commitLock.lock();
         try {
             requireWritable();
-            return bolt.shrink();
+            return !defragmenting && bolt.shrink();
         } finally {
             commitLock.unlock();
         }
@@ -316,14 +323,14 @@ public final class Backend implements Closeable {
     /// already be committed. The last batch also records the finished compact revision.
     ///
     /// @param readIn the generation of the file in which they were found
-    /// @return false, without changing anything, if that file was replaced
+    /// @return false, without changing anything, if that file was replaced or is being defragmented
     public boolean purge(long readIn, List<byte[]> revisionKeys, @Nullable Revision finished) throws IOException {
         if (revisionKeys.isEmpty() && finished == null) {
             return readIn == generation;
         }
         commitLock.lock();
         try {
-            if (readIn != generation) {
+            if (readIn != generation || defragmenting) {
                 return false;
             }
             purge(revisionKeys, finished);
@@ -443,23 +450,62 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Rewrites the file without free pages and replaces the old one with it. Blocks commits, but not readers or
-    /// the applier. A crash at any point leaves either the old or the new file.
+    /// Rewrites the file without free pages and replaces the old one with it. Readers and the applier continue.
+    /// Commits wait only for the last step, and must add to [Bucket#KEY] in ascending order; purges are deferred.
+    /// Concurrent calls are serialized. A crash at any point leaves either the old or the new file.
+    ///
+    /// If [#replaceBy] swaps the file meanwhile, the copy is discarded and the call returns normally: the outcome is
+    /// that of a defragmentation just before the swap.
+    ///
+    /// @throws ClosedChannelException if [#stopDefragmenting] or [#close] was called
     public void defragment() throws IOException {
+        defragmentLock.lock();
+        try {
+            long source = beginDefragmentation();
+            try (var copy = Defragmentation.begin(disk, path, options)) {
+                for (var more = true; more; ) {
+                    requireNotStopped();
+                    try (var snapshot = snapshot()) {
+                        more = snapshot.generation() == source && copy.catchUp(snapshot);
+                    }
+                }
+                finishDefragmentation(copy, source);
+            }
+        } finally {
+            defragmenting = false;
+            defragmentLock.unlock();
+        }
+    }
+
+    /// Commits, and defers purges from then on. Returns the generation of the file.
+    private long beginDefragmentation() throws IOException {
         commitLock.lock();
         try {
+            requireNotStopped();
             commit();
-            var defragmentation = new Defragmentation(disk, path, options);
-            Bolt fresh;
-            try (var snapshot = snapshot()) {
-                fresh = defragmentation.copy(snapshot, annotation);
+            defragmenting = true;
+            return generation;
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    private void finishDefragmentation(Defragmentation copy, long source) throws IOException {
+        commitLock.lock();
+        try {
+            if (generation != source) {
+                return;
             }
+            write().close(); // fails if a commit has left the file's state unknown
+            try (var snapshot = snapshot()) {
+                copy.finish(snapshot, annotation);
+            }
+            Bolt fresh;
             try {
-                defragmentation.exchange();
+                fresh = copy.exchange();
             } catch (IOException e) {
                 // A restart could find either file, so neither may receive further commits.
                 failure = e;
-                fresh.close();
                 throw e;
             }
             Bolt old;
@@ -470,6 +516,7 @@ public final class Backend implements Closeable {
             } finally {
                 swapLock.writeLock().unlock();
             }
+            defragmenting = false;
             // Snapshots of the old file remain valid until they are closed.
             old.close();
         } finally {
@@ -477,9 +524,25 @@ public final class Backend implements Closeable {
         }
     }
 
+    private void requireNotStopped() throws ClosedChannelException {
+        if (defragmentationStopped) {
+            throw new ClosedChannelException();
+        }
+    }
+
+    /// Returns whether a defragmentation is running, during which [#purge] deletes nothing.
+    public boolean isDefragmenting() {
+        return defragmenting;
+    }
+
+    /// Makes a running defragmentation fail after its current batch, and later ones at once. Does not wait.
+    public void stopDefragmenting() {
+        defragmentationStopped = true;
+    }
+
     /// Replaces the file with one received from another member. Uncommitted changes are dropped, since the new file
-    /// contains them. Must be called on the applier, between entries. Waits for commits and defragmentation, but
-    /// not for readers. A crash at any point leaves either the old or the new file.
+    /// contains them. Must be called on the applier, between entries. Waits for commits, but not for readers,
+    /// and aborts a defragmentation. A crash at any point leaves either the old or the new file.
     ///
     /// @param shown runs during the swap: snapshots opened before it see the old file, and those opened after it
     ///     the new one
@@ -517,14 +580,20 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Closes the file without committing.
+    /// Closes the file without committing. Aborts a defragmentation, and waits until it has removed its copy.
     @Override
     public void close() throws IOException {
-        commitLock.lock();
+        stopDefragmenting();
+        defragmentLock.lock();
         try {
-            bolt.close();
+            commitLock.lock();
+            try {
+                bolt.close();
+            } finally {
+                commitLock.unlock();
+            }
         } finally {
-            commitLock.unlock();
+            defragmentLock.unlock();
         }
     }
 

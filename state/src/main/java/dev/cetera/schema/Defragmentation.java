@@ -4,19 +4,24 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
-import dev.cetera.bolt.Cursor;
+import dev.cetera.bolt.WriteTx;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 
 /// Copies a bolt file to a temporary sibling, then renames that over the original. Not thread-safe.
 ///
+/// The original may receive commits during [#catchUp], if they change [Bucket#KEY] only by appending. Each batch comes
+/// from a newer snapshot, so no snapshot pins pages for long. [#finish] copies the rest while commits wait.
+///
 /// The new file is complete and synced before the rename, and the rename is synced before anything is committed to it.
 /// A crash therefore leaves either the new file, or the old one and possibly a temporary file that the next start
 /// removes.
-final class Defragmentation {
+final class Defragmentation implements Closeable {
     /// The marker of temporary files, which etcd also removes at startup.
     private static final String PREFIX = ".tmp";
 
@@ -29,19 +34,54 @@ final class Defragmentation {
 
     private static final double FILL = 0.9;
 
-    private final Disk disk;
-    private final Path path;
-    private final Path temporary;
-    private final BoltOptions options;
+    /// Precedes all keys, because bolt has no empty key.
+    private static final byte[] NO_KEY = {};
 
-    Defragmentation(Disk disk, Path path, BoltOptions options) {
-        this.disk = disk;
-        this.path = path;
-        this.options = options;
-        temporary = path.resolveSibling(path.getFileName() + PREFIX + ".0");
+    /// A bucket and the last key that was copied from it.
+    private static final class Progress {
+        final byte[] bucket;
+        byte[] last = NO_KEY;
+
+        Progress(byte[] bucket) {
+            this.bucket = bucket;
+        }
     }
 
-    static void removeLeftovers(Disk disk, Path path) throws IOException {
+    private final Disk disk;
+    private final Path path;
+    private final Bolt fresh;
+    private final Progress revisions = new Progress(Bucket.KEY.bytes());
+
+    // The size of the open transaction
+    private int rows;
+    private long bytes;
+
+    /// The newest revision when the current round began. A round copies what was committed during the one before.
+    private byte[] roundEnd = NO_KEY;
+
+    private long roundBatches;
+    private long previousRoundBatches = Long.MAX_VALUE;
+    private boolean exchanged;
+
+    private Defragmentation(Disk disk, Path path, Bolt fresh) {
+        this.disk = disk;
+        this.path = path;
+        this.fresh = fresh;
+    }
+
+    /// Creates the temporary file.
+    static Defragmentation begin(Disk disk, Path path, BoltOptions options) throws IOException {
+        removeLeftovers(disk, path);
+        try {
+            var temporary = path.resolveSibling(path.getFileName() + PREFIX + ".0");
+            return new Defragmentation(disk, path, Bolt.open(disk, temporary, options));
+        } catch (IOException | RuntimeException e) {
+            removeLeftovers(disk, path);
+            throw e;
+        }
+    }
+
+    private static void removeLeftovers(Disk disk, Path path) throws IOException {
         var directory = path.resolveSibling("");
         for (var name : disk.list(directory)) {
             if (name.startsWith(path.getFileName() + PREFIX)) {
@@ -50,61 +90,110 @@ final class Defragmentation {
         }
     }
 
-    /// Writes the temporary file, and removes it on failure.
-    Bolt copy(Snapshot from, Annotation annotation) throws IOException {
-        removeLeftovers(disk, path);
-        try {
-            return copyBuckets(Bolt.open(disk, temporary, options), from, annotation);
-        } catch (IOException | RuntimeException e) {
-            removeLeftovers(disk, path);
-            throw e;
+    /// Copies the next batch of revisions.
+    ///
+    /// @return false if it is time to [#finish]: a round took a single batch, or no fewer than the round before, in
+    ///     which case the copy catches up only if commits wait
+    boolean catchUp(Snapshot from) throws IOException {
+        if (roundBatches == 0) {
+            var cursor = from.cursor(Bucket.KEY);
+            roundEnd = cursor.last() ? cursor.key() : NO_KEY;
+        }
+        boolean more;
+        try (var tx = beginBatch()) {
+            more = copy(from, revisions, tx);
+            tx.commit();
+        }
+        roundBatches++;
+        if (more && Arrays.compareUnsigned(revisions.last, roundEnd) < 0) {
+            return true;
+        }
+        boolean converging = roundBatches > 1 && roundBatches < previousRoundBatches;
+        previousRoundBatches = roundBatches;
+        roundBatches = 0;
+        return converging;
+    }
+
+    /// Completes the copy from the original's final commit: the remaining revisions and all other buckets.
+    void finish(Snapshot from, Annotation annotation) throws IOException {
+        var remaining = new ArrayDeque<Progress>();
+        for (var name : from.bucketNames()) {
+            remaining.add(Arrays.equals(name, revisions.bucket) ? revisions : new Progress(name));
+        }
+        while (!remaining.isEmpty()) {
+            try (var tx = beginBatch()) {
+                while (!remaining.isEmpty() && !copy(from, remaining.getFirst(), tx)) {
+                    remaining.removeFirst();
+                }
+                if (remaining.isEmpty()) {
+                    tx.annotate(annotation.encode());
+                }
+                tx.commit();
+            }
         }
     }
 
-    private Bolt copyBuckets(Bolt fresh, Snapshot from, Annotation annotation) throws IOException {
+    private WriteTx beginBatch() throws IOException {
+        rows = 0;
+        bytes = 0;
+        return fresh.write();
+    }
+
+    /// Copies rows until the batch is full.
+    ///
+    /// @return whether the bucket has more
+    private boolean copy(Snapshot from, Progress progress, WriteTx tx) throws IOException {
+        var target = tx.createBucket(progress.bucket);
+        target.setFillPercent(FILL);
+        var cursor = from.cursor(progress.bucket);
+        if (progress.last.length > 0 && !(cursor.seek(progress.last) && Arrays.equals(cursor.key(), progress.last))) {
+            throw outOfOrder(progress);
+        }
+        while (cursor.next()) {
+            var key = cursor.key();
+            if (Arrays.compareUnsigned(progress.last, key) >= 0) {
+                throw outOfOrder(progress);
+            }
+            if (rows >= BATCH || bytes >= BATCH_BYTES) {
+                return true;
+            }
+            var value = cursor.value();
+            target.put(key, value);
+            progress.last = key;
+            rows++;
+            bytes += value.length;
+        }
+        return false;
+    }
+
+    /// Copying would sort the keys and hide the corruption, and could drop rows.
+    private CorruptionException outOfOrder(Progress progress) {
+        return new CorruptionException(
+                path, -1, "keys out of order in bucket " + new String(progress.bucket, ISO_8859_1));
+    }
+
+    /// Renames the finished copy over the original, and passes it to the caller. After an error, a restart could
+    /// find either file.
+    Bolt exchange() throws IOException {
+        exchanged = true;
         try {
-            for (var name : from.bucketNames()) {
-                copyBucket(from.cursor(name), name, fresh);
-            }
-            try (var tx = fresh.write()) {
-                tx.annotate(annotation.encode());
-                tx.commit();
-            }
+            disk.rename(fresh.path(), path);
+            disk.syncDirectory(path.resolveSibling(""));
             return fresh;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException e) {
             fresh.close();
             throw e;
         }
     }
 
-    private void copyBucket(Cursor from, byte[] name, Bolt fresh) throws IOException {
-        var more = from.first();
-        byte[] last = null;
-        do {
-            try (var tx = fresh.write()) {
-                var bucket = tx.createBucket(name);
-                bucket.setFillPercent(FILL);
-                var bytes = 0L;
-                for (var i = 0; more && i < BATCH && bytes < BATCH_BYTES; i++) {
-                    var key = from.key();
-                    if (last != null && Arrays.compareUnsigned(last, key) >= 0) {
-                        // Copying would sort the keys and hide the corruption, and could drop one of two duplicates.
-                        throw new CorruptionException(
-                                path, -1, "keys out of order in bucket " + new String(name, ISO_8859_1));
-                    }
-                    last = key;
-                    var value = from.value();
-                    bytes += value.length;
-                    bucket.put(key, value);
-                    more = from.next();
-                }
-                tx.commit();
+    /// Removes the temporary file, unless [#exchange] was called.
+    @Override
+    public void close() throws IOException {
+        if (!exchanged) {
+            // A file that is deleted while it is open has its space released gradually.
+            try (fresh) {
+                removeLeftovers(disk, path);
             }
-        } while (more);
-    }
-
-    void exchange() throws IOException {
-        disk.rename(temporary, path);
-        disk.syncDirectory(path.resolveSibling(""));
+        }
     }
 }

@@ -12,6 +12,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -254,17 +255,59 @@ public final class FileSimulation {
         return contents;
     }
 
-    /// Checks a defragmentation that needs several commits to copy one bucket.
-    private static void defragmentLarge() throws IOException {
-        try (var backend = Backend.open(new FakeDisk(1), FILE)) {
-            for (int i = 1; i <= MANY_ROWS; i++) {
-                backend.put(Bucket.KEY, Revision.putKey(i, 0), value(i));
+    /// Checks a defragmentation that needs several commits to copy one bucket, while revisions are appended and
+    /// purged and a small bucket changes. A reference backend receives the same changes.
+    private void defragmentLarge() throws IOException {
+        try (var backend = Backend.open(new StepDisk(new FakeDisk(1)), FILE);
+                var reference = Backend.open(new FakeDisk(1), FILE)) {
+            var both = List.of(backend, reference);
+            append(both, MANY_ROWS);
+            var defragmentation = new SimThread(() -> defragment(backend));
+            try {
+                while (step(defragmentation)) {
+                    // A commit makes the defragmentation release its lock, so some steps go without one.
+                    if (random.nextBoolean()) {
+                        append(both, 1 + random.nextInt(20));
+                        var purged = List.of(Revision.putKey(1 + random.nextInt(MANY_ROWS), 0));
+                        if (backend.purge(backend.generation(), purged, null)) {
+                            var _ = reference.purge(reference.generation(), purged, null);
+                        }
+                    }
+                }
+            } finally {
+                defragmentation.finish();
             }
-            backend.consistentIndex(1);
-            int before = backend.hash();
-            backend.defragment();
             ReferenceLog.check(
-                    backend.hash() == before, () -> "a backend file has lost something in a defragmentation");
+                    backend.hash() == reference.hash(),
+                    () -> "a backend file has gained or lost something in a defragmentation");
+        }
+    }
+
+    private static void append(List<Backend> backends, int rows) throws IOException {
+        for (var backend : backends) {
+            int last = (int) backend.committedRevision() + rows;
+            for (int revision = last - rows + 1; revision <= last; revision++) {
+                backend.put(Bucket.KEY, Revision.putKey(revision, 0), value(revision));
+            }
+            backend.put(Bucket.LEASE, key(last), value(last));
+            backend.consistentIndex(last);
+            backend.commit();
+        }
+    }
+
+    private static void defragment(Backend backend) {
+        try {
+            backend.defragment();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private static boolean step(SimThread thread) {
+        try {
+            return thread.step();
+        } catch (Throwable failed) {
+            throw new IllegalStateException("a defragmentation failed", failed);
         }
     }
 

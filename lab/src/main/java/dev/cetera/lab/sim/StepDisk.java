@@ -21,6 +21,8 @@ record StepDisk(Disk disk) implements Disk {
 
     @Override
     public List<String> list(Path directory) throws IOException {
+        // A defragmentation lists its directory right after it releases a lock, which must end an out-of-turn run.
+        SimThread.yieldPoint();
         return disk.list(directory);
     }
 

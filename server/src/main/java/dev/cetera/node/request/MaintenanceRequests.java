@@ -1,8 +1,8 @@
 package dev.cetera.node.request;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.DefragmentResponse;
@@ -24,6 +24,7 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
+import java.nio.channels.ClosedChannelException;
 
 /// Handles operator requests for the member's status, backend file and alarms. Thread-safe: stateless.
 final class MaintenanceRequests {
@@ -114,6 +115,9 @@ final class MaintenanceRequests {
             engine.meters().defragmenting(true);
             try {
                 engine.machine().backend().defragment();
+            } catch (ClosedChannelException _) {
+                callback.refused(Refusal.STOPPED);
+                return;
             } finally {
                 engine.meters().defragmenting(false);
             }

@@ -225,6 +225,7 @@ public final class MemberRuntime implements AutoCloseable {
         scheduler.stop();
         engine.refuseAll();
         workers.close();
+        engine.machine().backend().stopDefragmenting();
         boolean interrupted = false;
         for (var loop : engine.loops()) {
             // Wait even if interrupted: closing a file that a loop is writing is never safe.
