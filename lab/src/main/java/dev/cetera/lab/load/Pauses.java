@@ -49,12 +49,6 @@ import picocli.CommandLine.Spec;
                 + " each request's scheduled time, so no stall is missed.",
         mixinStandardHelpOptions = true)
 public final class Pauses implements Callable<Integer> {
-    /// The probes' requests per second, for puts and gets each.
-    private static final int RATE = 200;
-
-    /// The number of probe clients of each kind. A single client would queue behind its own slow request.
-    private static final int PROBES = 50;
-
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
 
@@ -175,27 +169,15 @@ public final class Pauses implements Callable<Integer> {
         try (var connections = new Connections(target.endpoints(), writing.connections())) {
             first = CatchUpLoad.write(writing, connections);
         }
+        var dataset = new Dataset(writing, KeyLayout.HEX);
         try (var scheduler = Meter.timer();
                 var busy = new Connections(target.endpoints(), 4);
-                var probeConnections = Connections.withOwnEventLoop(target.endpoints(), 10)) {
-            var putMeter = new Meter(Long.MAX_VALUE, scheduler);
-            var getMeter = new Meter(Long.MAX_VALUE, scheduler);
-            Settings probes = writing.withClients(PROBES).withRate(RATE);
-            try (Load puts = Workload.PUT.open(probes, probeConnections, putMeter);
-                    Load gets = Workload.RANGE_LINEARIZABLE.open(probes, probeConnections, getMeter)) {
-                puts.start();
-                gets.start();
+                var probes = new Probes(target.endpoints(), dataset, dataset::randomGet)) {
+            try {
                 var scenarios = new Scenarios(
-                        target,
-                        leader.dataDir().resolve("member/snap/db").toRealPath(),
-                        busy,
-                        putMeter,
-                        getMeter,
-                        scheduler);
+                        target, leader.dataDir().resolve("member/snap/db").toRealPath(), busy, probes, scheduler);
                 return laggingFollower == null ? scenarios.all(first) : scenarios.followerCatchUp(laggingFollower);
             } finally {
-                putMeter.stop();
-                getMeter.stop();
                 scheduler.shutdownNow();
             }
         }
@@ -206,25 +188,17 @@ public final class Pauses implements Callable<Integer> {
         private final Trial.Target target;
         private final Path file;
         private final Connections busy;
-        private final Meter putMeter;
-        private final Meter getMeter;
+        private final Probes probes;
         private final ScheduledExecutorService scheduler;
         private final ManagedChannel channel;
         private final List<Line> lines = new ArrayList<>();
 
-        Scenarios(
-                Trial.Target target,
-                Path file,
-                Connections busy,
-                Meter putMeter,
-                Meter getMeter,
-                ScheduledExecutorService scheduler) {
+        Scenarios(Trial.Target target, Path file, Connections busy, Probes probes, ScheduledExecutorService scheduler) {
             this.scheduler = scheduler;
             this.target = target;
             this.file = file;
             this.busy = busy;
-            this.putMeter = putMeter;
-            this.getMeter = getMeter;
+            this.probes = probes;
             this.channel = busy.channel(0);
         }
 
@@ -286,8 +260,7 @@ public final class Pauses implements Callable<Integer> {
             for (long pid : target.pids()) {
                 ProcessFigures.resetPeak(pid);
             }
-            putMeter.interval();
-            getMeter.interval();
+            var _ = probes.take();
             long begin = System.nanoTime();
             try {
                 work.run();
@@ -297,20 +270,17 @@ public final class Pauses implements Callable<Integer> {
             long nanos = System.nanoTime() - begin;
             // Also wait for the responses to requests scheduled near the end.
             Stopwatch.pass(Math.max(1, least - nanos / 1e9));
+            Probes.Sample sample = probes.take();
             lines.add(new Line(
                     title,
                     target.name(),
                     nanos / 1e9,
-                    putMeter.interval(),
-                    getMeter.interval(),
+                    sample.puts(),
+                    sample.gets(),
                     ProcessFigures.ofAll(target.pids()).peakBytes(),
                     Files.size(file)));
-            var errors = new ArrayList<>(putMeter.errors().entrySet());
-            errors.addAll(getMeter.errors().entrySet());
-            if (!errors.isEmpty()) {
-                progress.println(target.name() + ": " + title + ": probes failed: " + errors);
-                putMeter.reset();
-                getMeter.reset();
+            if (!sample.errors().isEmpty()) {
+                progress.println(target.name() + ": " + title + ": probes failed: " + sample.errors());
             }
         }
 

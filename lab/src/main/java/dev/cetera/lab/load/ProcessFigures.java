@@ -6,6 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The CPU and memory use of a process, as reported by Linux.
 ///
@@ -35,6 +36,15 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
             }
         }
         return new ProcessFigures(ticks * NANOS_PER_TICK, resident, peak);
+    }
+
+    /// Returns the memory that the kernel cannot reclaim without swap: anonymous and shared memory, and page
+    /// tables. Unlike the resident set size, it excludes the pages of mapped files.
+    static long unreclaimableBytes(long pid) throws IOException {
+        return Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")).stream()
+                .filter(line -> Stream.of("RssAnon:", "RssShmem:", "VmPTE:").anyMatch(line::startsWith))
+                .mapToLong(ProcessFigures::kibibytes)
+                .sum();
     }
 
     /// Returns the sum over several processes. Their peaks may have occurred at different times.

@@ -102,6 +102,24 @@ record Settings(
                 seed);
     }
 
+    /// Returns a copy with the given seed.
+    Settings withSeed(long newSeed) {
+        return new Settings(
+                clients,
+                connections,
+                total,
+                duration,
+                warmUp,
+                rate,
+                keySize,
+                valueSize,
+                keys,
+                listKeys,
+                watchers,
+                history,
+                newSeed);
+    }
+
     private static void atLeast(String option, long value, long minimum) {
         if (value < minimum) {
             throw new IllegalArgumentException(option + " " + value + ": expected at least " + minimum);

@@ -1,10 +1,5 @@
 package dev.cetera.lab.load;
 
-import com.google.protobuf.ByteString;
-import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.api.etcdserverpb.RequestOp;
-import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.ClusterTls;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,9 +29,6 @@ final class Trial {
         }
     }
 
-    /// Below etcd's default limit of 128 operations per transaction.
-    private static final int PUTS_PER_TXN = 100;
-
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Settings settings;
@@ -50,20 +42,7 @@ final class Trial {
     /// Writes every key of the key space, so that reads find data.
     void fill(Target target) {
         try (var connections = Connections.to(target, 1)) {
-            var kv = KVGrpc.newBlockingStub(connections.channel(0));
-            ByteString value = Workload.value(settings);
-            for (int key = 0; key < settings.keys(); ) {
-                var txn = TxnRequest.newBuilder();
-                for (int i = 0; i < PUTS_PER_TXN && key < settings.keys(); i++, key++) {
-                    txn.addSuccess(RequestOp.newBuilder()
-                            .setRequestPut(PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFrom(Template.key(key, settings.keySize())))
-                                    .setValue(value)));
-                }
-                if (!kv.txn(txn.build()).getSucceeded()) {
-                    throw new IllegalStateException(target.name() + ": a transaction without conditions failed");
-                }
-            }
+            new Fill(new Dataset(settings, KeyLayout.HEX), settings.keys(), connections.channel(0)).run(1, _ -> {});
         }
     }
 

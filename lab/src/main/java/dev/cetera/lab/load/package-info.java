@@ -5,7 +5,8 @@
 /// produces a [Result]; [Report] and [Plot] present the results.
 ///
 /// There are three more commands. [Idle] measures the resource use of an idle cluster, and [Footprint] that of one
-/// member. [Pauses] measures the latency of a few clients during expensive server operations or [ConnectionFloods].
+/// member that holds a [Dataset]. [Pauses] measures the latency of [Probes] during expensive server operations or
+/// [ConnectionFloods].
 ///
 /// The server and the generator share a machine, so the generator is designed to be cheap: requests are byte templates
 /// in which only the key changes ([Template]), responses are measured but not decoded, and everything runs on the

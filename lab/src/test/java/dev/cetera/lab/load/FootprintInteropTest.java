@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -11,30 +13,17 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("interop")
 class FootprintInteropTest {
     @Test
-    void everyFigureIsThereAndPossible(@TempDir Path dir) {
-        var told = Commands.run(
-                new Footprint(Commands.contenders()),
-                "--dir=" + dir,
-                "--keys=500",
-                "--overwrites=1000",
-                "--watchers=20",
-                "--sockets=20",
-                "--log-entries=500",
-                "--settle=0");
-        assertThat(told.code()).isZero();
-        var figures = new LinkedHashMap<String, Double>();
-        told.out()
-                .lines()
-                .skip(1)
-                .forEach(line -> figures.put(
-                        line.substring(0, 32).strip(),
-                        Commands.numbers(line.substring(32)).getFirst()));
-        assertThat(figures.keySet())
-                .containsExactly(
+    void theDefaultPhasesReportPlausibleFigures(@TempDir Path dir) {
+        var figures = figures(dir, "--overwrites=1000", "--watchers=20", "--sockets=20", "--log-entries=500");
+        assertThat(figures)
+                .containsKeys(
                         "start with nothing, s",
+                        "restart with nothing, s",
                         "memory with nothing, MB",
+                        "fill: longest put, ms",
                         "memory with the keys, MB",
                         "file with the keys, MB",
+                        "index with the keys, MB",
                         "end, s",
                         "start with the keys, s",
                         "memory after that start, MB",
@@ -44,20 +33,60 @@ class FootprintInteropTest {
                         "file after the overwrites, MB",
                         "memory with watchers, MB",
                         "memory with connections, MB",
-                        "start after a kill, s");
+                        "start after a kill, s")
+                .doesNotContainKey("defragmentation, s");
+        assertThat(figures.get("unreclaimable with the keys, MB")).isLessThan(figures.get("memory with the keys, MB"));
+    }
+
+    @Test
+    void onlyTheSelectedPhasesRun(@TempDir Path dir) {
+        var figures = figures(
+                dir,
+                "--key-layout=kubernetes",
+                "--heap=256m",
+                "--phases=requests,compaction,pauses,join",
+                "--requests=1000",
+                "--rounds=1");
+        assertThat(figures)
+                .containsKeys(
+                        "processor per warm put, us",
+                        "processor per warm get, us",
+                        "compaction of 1,000 overwrites, s",
+                        "processor above idle, s",
+                        "large compaction: longest put, ms",
+                        "defragmentation: longest get, ms",
+                        "catch-up of a new member, s")
+                .doesNotContainKeys("start with the keys, s", "start after a kill, s");
+    }
+
+    /// Runs the command, checks that each figure is plausible and that the data is deleted, and returns the figures.
+    private static Map<String, Double> figures(Path dir, String... options) {
+        var arguments = Stream.concat(Stream.of("--dir=" + dir, "--keys=500", "--settle=0"), Stream.of(options));
+        var told = Commands.run(new Footprint(Commands.contenders()), arguments.toArray(String[]::new));
+        assertThat(told.code()).as(told.err()).isZero();
+        assertThat(dir).isEmptyDirectory();
+        var figures = new LinkedHashMap<String, Double>();
+        told.out()
+                .lines()
+                .skip(1)
+                .forEach(line -> figures.put(
+                        line.substring(0, FigureTable.TITLE_WIDTH).strip(),
+                        Commands.numbers(line.substring(FigureTable.TITLE_WIDTH))
+                                .getFirst()));
         figures.forEach((title, value) -> {
-            if (title.endsWith(", s")) {
+            if (title.contains("start") && title.endsWith(", s")) {
                 assertThat(value).as(title).isBetween(0.001, 60.0);
-            } else if (title.startsWith("memory")) {
+            } else if (title.startsWith("memory") || title.startsWith("unreclaimable")) {
                 assertThat(value).as(title).isBetween(20.0, 20_000.0);
             } else if (title.startsWith("file")) {
                 assertThat(value).as(title).isBetween(0.01, 1000.0);
-            } else if (title.startsWith("processor")) {
+            } else if (title.startsWith("processor per")) {
                 assertThat(value).as(title).isBetween(1.0, 100_000.0);
             } else {
-                // A file system in memory writes nothing to any disk.
+                // A step can be too short to measure, and a file system in memory writes nothing to any disk.
                 assertThat(value).as(title).isBetween(0.0, 1e7);
             }
         });
+        return figures;
     }
 }

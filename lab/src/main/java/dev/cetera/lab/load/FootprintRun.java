@@ -1,0 +1,367 @@
+package dev.cetera.lab.load;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.DefragmentRequest;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.load.FootprintOptions.Phase;
+import dev.cetera.lab.load.UnaryLoad.Request;
+import dev.cetera.testkit.Await;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/// The phases of [Footprint] for one server. Each figure is printed when it is measured. Confined to one thread.
+final class FootprintRun {
+    private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(30);
+
+    /// The transactions in flight during a fill: enough to overlap the server's syncs with its other work.
+    private static final int FILL_WRITERS = 4;
+
+    private static final int WARM_CLIENTS = 100;
+    private static final int FEW_OVERWRITES = 1000;
+    private static final int COMPACTIONS_AMONG_OVERWRITES = 10;
+
+    private final FootprintOptions options;
+    private final Dataset dataset;
+    private final Settings settings;
+    private final Program program;
+    private final Cluster cluster;
+    private final Member member;
+    private final FigureTable table;
+    private final Progress progress = Progress.onStandardError();
+
+    /// Seeds each load differently, so that it does not repeat the keys of the previous one.
+    private final SplittableRandom seeds = new SplittableRandom(1);
+
+    FootprintRun(FootprintOptions options, Dataset dataset, Program program, Cluster cluster, FigureTable table) {
+        this.options = options;
+        this.dataset = dataset;
+        this.settings = dataset.settings();
+        this.program = program;
+        this.cluster = cluster;
+        this.member = cluster.member(0);
+        this.table = table;
+    }
+
+    void run() throws IOException, InterruptedException {
+        try {
+            empty();
+            fill();
+            for (Phase phase : Phase.values()) {
+                if (options.phases.contains(phase)) {
+                    println("phase " + phase);
+                    run(phase);
+                }
+            }
+        } catch (RuntimeException | AssertionError e) {
+            // The log is about to be deleted with the data.
+            println("failed; its log ends:\n" + member.logTail());
+            throw e;
+        }
+    }
+
+    private void run(Phase phase) throws IOException, InterruptedException {
+        switch (phase) {
+            case REQUESTS -> requests();
+            case COMPACTION -> smallCompactions();
+            case RESTART -> restart();
+            case OVERWRITES -> overwrites();
+            case WATCHERS -> watchers();
+            case SOCKETS -> sockets();
+            case PAUSES -> pauses();
+            case KILL -> kill();
+            case JOIN -> join();
+        }
+    }
+
+    // Phases
+
+    private void empty() throws IOException, InterruptedException {
+        add("start with nothing, s", start(member, dataset.get(0), _ -> true));
+        addSettledMemory("with nothing", member);
+        if (options.phases.contains(Phase.RESTART) || options.phases.contains(Phase.KILL)) {
+            // The baseline of the later starts. Unlike the first, it includes no bootstrap and no warm-up of the lab.
+            member.terminate();
+            add("restart with nothing, s", start(member, dataset.get(0), _ -> true));
+        }
+    }
+
+    private void fill() throws IOException, InterruptedException {
+        println("writes " + settings.keys() + " keys");
+        try (var probes = new Probes(endpoints(), dataset, dataset::randomGetIfPresent)) {
+            // Otherwise the longest wait would be that of the first requests, which load classes on both sides.
+            Stopwatch.pass(options.settle);
+            double seconds = addWaits("fill", probes, () -> writeFirstKeys(settings.keys()));
+            add("fill: puts per second", settings.keys() / seconds);
+        }
+        addSettledMemory("with the keys", member);
+        addFiles("with the keys");
+    }
+
+    private void requests() throws IOException {
+        add("processor per warm put, us", medianMicros(dataset::randomPut));
+        add("processor per warm get, us", medianMicros(dataset::randomGet));
+    }
+
+    private double medianMicros(Function<SplittableRandom, Request> requests) throws IOException {
+        var micros = new double[options.rounds];
+        try (var connections = new Connections(endpoints(), WARM_CLIENTS / 10)) {
+            Settings clients = settings.withClients(WARM_CLIENTS);
+            send(clients, connections, requests, options.requests);
+            for (int round = 0; round < micros.length; round++) {
+                double before = cpuSeconds();
+                send(clients, connections, requests, options.requests);
+                micros[round] = (cpuSeconds() - before) * 1e6 / options.requests;
+            }
+        }
+        return median(micros);
+    }
+
+    /// Measures each compaction together with the second that follows it, in which a server may finish its work.
+    private void smallCompactions() throws IOException, InterruptedException {
+        double pause = Math.min(1, options.settle);
+        var seconds = new double[options.rounds];
+        var cpu = new double[options.rounds];
+        var cpuAboveIdle = new double[options.rounds];
+        try (var connections = new Connections(endpoints(), 1)) {
+            Pauses.compact(connections.channel(0));
+            Stopwatch.pass(options.settle);
+            for (int round = 0; round < cpu.length; round++) {
+                send(settings.withClients(WARM_CLIENTS), connections, dataset::randomPut, FEW_OVERWRITES);
+                Stopwatch.pass(pause);
+                double beforeIdle = cpuSeconds();
+                double idleSeconds = Stopwatch.seconds(() -> Stopwatch.pass(pause));
+                double before = cpuSeconds();
+                seconds[round] = Stopwatch.seconds(() -> Pauses.compact(connections.channel(0)));
+                Stopwatch.pass(pause);
+                cpu[round] = cpuSeconds() - before;
+                double idleCpu = pause > 0 ? (before - beforeIdle) / idleSeconds * (seconds[round] + pause) : 0;
+                cpuAboveIdle[round] = Math.max(0, cpu[round] - idleCpu);
+            }
+        }
+        add("compaction of 1,000 overwrites, s", median(seconds));
+        add("  processor, s", median(cpu));
+        add("  processor above idle, s", median(cpuAboveIdle));
+    }
+
+    private void restart() throws IOException, InterruptedException {
+        add("end, s", Stopwatch.seconds(member::terminate));
+        add("start with the keys, s", startWithKeys());
+        addSettledMemory("after that start", member);
+    }
+
+    private void overwrites() throws IOException, InterruptedException {
+        if (options.overwrites <= 0) {
+            return;
+        }
+        int between = Math.max(1, options.overwrites / COMPACTIONS_AMONG_OVERWRITES);
+        long written = DiskFigures.writtenBytes(member.dataDir());
+        double before = cpuSeconds();
+        try (var connections = new Connections(endpoints(), settings.connections())) {
+            for (int i = 0; i < COMPACTIONS_AMONG_OVERWRITES; i++) {
+                send(settings, connections, dataset::randomPut, between);
+                Pauses.compact(connections.channel(0));
+            }
+        }
+        double puts = (double) COMPACTIONS_AMONG_OVERWRITES * between;
+        add("written to disk per put, bytes", (DiskFigures.writtenBytes(member.dataDir()) - written) / puts);
+        add("processor per put, us", (cpuSeconds() - before) * 1e6 / puts);
+        addSettledMemory("after the overwrites", member);
+        addFiles("after the overwrites");
+    }
+
+    private void watchers() throws IOException {
+        int watchers = Math.min(options.watchers, settings.keys());
+        try (var scheduler = Meter.timer();
+                var connections = new Connections(endpoints(), settings.connections());
+                var _ = new WatchLoad(settings, connections, new Meter(0, scheduler), watchers, 1, 1)) {
+            addMemory("with watchers", member);
+            scheduler.shutdownNow();
+        }
+    }
+
+    private void sockets() throws IOException {
+        try (var _ = new Sockets(member.endpoint(), Sockets.capByFileLimit(options.sockets, progress), progress)) {
+            addMemory("with connections", member);
+        }
+    }
+
+    private void pauses() throws IOException, InterruptedException {
+        writeFirstKeys(Math.min(options.history, settings.keys()));
+        try (var connections = new Connections(endpoints(), 1);
+                var probes = new Probes(endpoints(), dataset, dataset::randomGet)) {
+            var channel = connections.channel(0);
+            Stopwatch.pass(options.settle);
+            addWaits("background", probes, () -> Stopwatch.pass(2 * options.settle));
+            addWaits("large compaction", probes, () -> Pauses.compact(channel));
+            addWaits("defragmentation", probes, () -> {
+                var _ = MaintenanceGrpc.newBlockingStub(channel).defragment(DefragmentRequest.getDefaultInstance());
+            });
+        }
+        addMemory("after the defragmentation", member);
+        addFiles("after the defragmentation");
+    }
+
+    private void kill() throws IOException, InterruptedException {
+        try (var scheduler = Meter.timer();
+                var connections = new Connections(endpoints(), settings.connections())) {
+            var meter = new Meter(Long.MAX_VALUE, scheduler);
+            try {
+                new UnaryLoad(settings.withSeed(seeds.nextLong()), connections, meter, dataset::randomPut).start();
+                awaitResponses(meter, options.logEntries);
+                member.kill();
+            } finally {
+                meter.stop();
+                scheduler.shutdownNow();
+            }
+        }
+        add("start after a kill, s", startWithKeys());
+    }
+
+    /// Adds a voter, because cluster version 3.3 has no learners. The time may therefore include an election.
+    private void join() throws IOException, InterruptedException {
+        long revision = cluster.status(member).getHeader().getRevision();
+        Member added = cluster.add("m2", member);
+        var read = dataset.get(0).toBuilder().setSerializable(true).build();
+        add(
+                "catch-up of a new member, s",
+                start(added, read, response -> response.getHeader().getRevision() >= revision));
+        addSettledMemory("of the new member", added);
+    }
+
+    // Actions
+
+    private double startWithKeys() throws IOException, InterruptedException {
+        return start(member, dataset.get(settings.keys() - 1), response -> {
+            if (response.getKvsCount() != 1) {
+                throw new IllegalStateException("the last key is missing after a start");
+            }
+            return true;
+        });
+    }
+
+    private double start(Member starting, RangeRequest read, Predicate<RangeResponse> expected)
+            throws IOException, InterruptedException {
+        String quota = "--quota-backend-bytes=" + options.quotaBytes;
+        return FirstRead.seconds(starting, () -> starting.launch(program, quota), read, expected);
+    }
+
+    private void writeFirstKeys(int keys) {
+        long start = System.nanoTime();
+        try (var connections = new Connections(endpoints(), 1)) {
+            new Fill(dataset, keys, connections.channel(0))
+                    .run(
+                            FILL_WRITERS,
+                            written -> println(String.format(
+                                    Locale.ROOT, "%,d keys after %.0f s", written, (System.nanoTime() - start) / 1e9)));
+        }
+    }
+
+    /// Sends requests until `count` have succeeded. Repeats those that the server refuses because of its load.
+    private void send(
+            Settings clients, Connections connections, Function<SplittableRandom, Request> requests, int count) {
+        try (var scheduler = Meter.timer()) {
+            for (long left = count; left > 0; ) {
+                var meter = new Meter(left, scheduler);
+                var load = new UnaryLoad(clients.withSeed(seeds.nextLong()), connections, meter, requests);
+                load.start();
+                Await.await(left + " requests are done", LOAD_TIMEOUT, () -> load.idle() || hasFailed(meter));
+                meter.stop();
+                left -= meter.interval().getTotalCount();
+                requireNoFailure(meter);
+            }
+        }
+    }
+
+    private static void awaitResponses(Meter meter, int count) {
+        var responses = new AtomicLong();
+        Await.await(
+                count + " requests are done",
+                LOAD_TIMEOUT,
+                () -> responses.addAndGet(meter.interval().getTotalCount()) >= count || hasFailed(meter));
+        requireNoFailure(meter);
+    }
+
+    private static boolean hasFailed(Meter meter) {
+        return meter.errors().keySet().stream().anyMatch(error -> !error.endsWith(Refusal.TOO_MANY_REQUESTS.text()));
+    }
+
+    private static void requireNoFailure(Meter meter) {
+        if (hasFailed(meter)) {
+            throw new IllegalStateException("requests failed: " + meter.errors());
+        }
+    }
+
+    private List<String> endpoints() {
+        return List.of(member.endpoint());
+    }
+
+    // Figures
+
+    /// Adds the duration of `work`, which it also returns, and the latency of the probes during and just after it.
+    private double addWaits(String title, Probes probes, Stopwatch.Step work) throws IOException, InterruptedException {
+        var _ = probes.take();
+        double seconds = Stopwatch.seconds(work);
+        // Requests that were delayed until the end are still in flight.
+        Stopwatch.pass(Math.max(0.25, options.settle / 2));
+        Probes.Sample sample = probes.take();
+        add(title + ", s", seconds);
+        add(title + ": put p99, ms", sample.puts().getValueAtPercentile(99) / 1e6);
+        add(title + ": longest put, ms", sample.puts().getMaxValue() / 1e6);
+        add(title + ": get p99, ms", sample.gets().getValueAtPercentile(99) / 1e6);
+        add(title + ": longest get, ms", sample.gets().getMaxValue() / 1e6);
+        if (!sample.errors().isEmpty()) {
+            println(title + ": probes failed: " + sample.errors());
+            add(
+                    title + ": failed requests",
+                    sample.errors().values().stream()
+                            .mapToDouble(Long::doubleValue)
+                            .sum());
+        }
+        return seconds;
+    }
+
+    private void addSettledMemory(String when, Member measured) throws IOException, InterruptedException {
+        Stopwatch.pass(options.settle);
+        addMemory(when, measured);
+    }
+
+    private void addMemory(String when, Member measured) throws IOException {
+        add("memory " + when + ", MB", ProcessFigures.of(measured.pid()).residentBytes() / 1e6);
+        add("unreclaimable " + when + ", MB", ProcessFigures.unreclaimableBytes(measured.pid()) / 1e6);
+    }
+
+    private void addFiles(String when) {
+        add("file " + when + ", MB", DiskFigures.size(member.dataDir().resolve("member/snap/db")) / 1e6);
+        add("index " + when + ", MB", DiskFigures.size(member.dataDir().resolve("member/index")) / 1e6);
+    }
+
+    private double cpuSeconds() throws IOException {
+        return ProcessFigures.of(member.pid()).cpuNanos() / 1e9;
+    }
+
+    private static double median(double[] values) {
+        double[] sorted = Arrays.stream(values).sorted().toArray();
+        return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+    }
+
+    private void add(String title, double value) {
+        table.add(program.name(), title, value);
+        println(title.strip() + String.format(Locale.ROOT, ": %.2f", value));
+    }
+
+    private void println(String line) {
+        progress.println("  " + program.name() + " " + line);
+    }
+}
