@@ -13,6 +13,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -67,7 +68,7 @@ class DefragmentationTest {
     /// Returns the disk, with `afterBatch` attached to the temporary file.
     private Disk observed() {
         return proxy(Disk.class, disk, (method, arguments, result) -> {
-            if (method.equals("open") && arguments[1] == OpenMode.CREATE && !DB.equals(arguments[0])) {
+            if (method.equals("open") && OpenMode.CREATE.equals(arguments[1]) && !DB.equals(arguments[0])) {
                 return observed((DiskFile) result);
             }
             return result;
@@ -92,13 +93,14 @@ class DefragmentationTest {
     }
 
     private static <T> T proxy(Class<T> type, T target, Observer observer) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
+        InvocationHandler handler = (_, method, arguments) -> {
             try {
                 return observer.returned(method.getName(), arguments, method.invoke(target, arguments));
             } catch (InvocationTargetException e) {
                 throw e.getCause();
             }
-        }));
+        };
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     private void append(int rows) throws IOException {
@@ -209,7 +211,7 @@ class DefragmentationTest {
 
     @Test
     void aReplacementAbortsIt() throws IOException {
-        // The last batch before the exchange, and an earlier one.
+        // The last batch before commits wait, and an earlier one.
         for (int batch : new int[] {5, 1}) {
             var received = DIRECTORY.resolve("received");
             disk.put(received, disk.bytes(DB));

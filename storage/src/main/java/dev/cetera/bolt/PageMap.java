@@ -8,6 +8,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
@@ -137,16 +138,16 @@ final class PageMap {
         long offset = pages.offset(link.page);
         var bytes = pages.map().asSlice(offset, pages.pageSize()).toArray(ValueLayout.JAVA_BYTE);
         var page = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        if (crc(bytes) != link.crc || page.getShort(8) != TYPE || seen.get(link.page)) {
+        if (crc(page) != link.crc || page.getShort(8) != TYPE || seen.get(link.page)) {
             throw pages.corrupt(offset, "page " + link.page + " is not part of the page map");
         }
         seen.set(link.page);
         return page.position(Page.HEADER);
     }
 
-    private static int crc(byte[] page) {
+    private static int crc(ByteBuffer page) {
         var crc = new CRC32C();
-        crc.update(page);
+        crc.update(page.duplicate());
         return (int) crc.getValue();
     }
 
@@ -189,11 +190,11 @@ final class PageMap {
         return NONE;
     }
 
-    private BitSet bits(TreeMap<Integer, BitSet> changed, int leaf) {
+    private BitSet bits(NavigableMap<Integer, BitSet> changed, int leaf) {
         return changed.getOrDefault(leaf, leaf < leaves.size() ? leaves.get(leaf).bits : new BitSet());
     }
 
-    private static TreeMap<Integer, BitSet> allLeaves(BitSet reachable, int pageSize) {
+    private static NavigableMap<Integer, BitSet> allLeaves(BitSet reachable, int pageSize) {
         var all = new TreeMap<Integer, BitSet>();
         int span = pagesPerLeaf(pageSize);
         for (long from = 0; from < reachable.length(); from += span) {
@@ -202,7 +203,7 @@ final class PageMap {
         return all;
     }
 
-    private TreeMap<Integer, BitSet> changedLeaves(Spill spill, Pages base) throws CorruptionException {
+    private NavigableMap<Integer, BitSet> changedLeaves(Spill spill, Pages base) throws CorruptionException {
         var changed = new TreeMap<Integer, BitSet>();
         for (var run : spill.freedRuns()) {
             mark(changed, run, false, base);
@@ -213,7 +214,8 @@ final class PageMap {
         return changed;
     }
 
-    private void mark(TreeMap<Integer, BitSet> changed, Run run, boolean used, Pages base) throws CorruptionException {
+    private void mark(NavigableMap<Integer, BitSet> changed, Run run, boolean used, Pages base)
+            throws CorruptionException {
         int span = pagesPerLeaf(base.pageSize());
         for (int page = (int) run.first(); page < run.first() + run.pages(); page++) {
             var bits = changed.computeIfAbsent(
@@ -253,9 +255,7 @@ final class PageMap {
     }
 
     private static Link write(Spill spill, ByteBuffer page) {
-        var bytes = page.array();
-        long number = spill.writePage(bytes);
-        page.putLong(0, number);
-        return new Link((int) number, crc(bytes));
+        long number = spill.writePage(page.clear());
+        return new Link((int) number, crc(page.putLong(0, number)));
     }
 }

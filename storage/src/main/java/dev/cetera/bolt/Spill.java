@@ -134,7 +134,7 @@ final class Spill {
     /// Allocates one page outside the trees. The caller may modify its contents until [#writeTo].
     ///
     /// @return the ID of the page
-    long writePage(byte[] contents) {
+    long writePage(ByteBuffer contents) {
         var place = allocate(1);
         images.add(new Image(place, out -> out.put(contents)));
         return place.first();

@@ -265,7 +265,7 @@ public final class FileSimulation {
             var defragmentation = new SimThread(() -> defragment(backend));
             try {
                 while (step(defragmentation)) {
-                    // A commit makes the defragmentation release its lock, so some steps go without one.
+                    // A commit lets the defragmentation run until it releases its lock, so some steps have none.
                     if (random.nextBoolean()) {
                         append(both, 1 + random.nextInt(20));
                         var purged = List.of(Revision.putKey(1 + random.nextInt(MANY_ROWS), 0));
