@@ -454,8 +454,8 @@ public final class Backend implements Closeable {
     /// Commits wait only for the last step, and must add to [Bucket#KEY] in ascending order; purges are deferred.
     /// Concurrent calls are serialized. A crash at any point leaves either the old or the new file.
     ///
-    /// If [#replaceBy] swaps the file meanwhile, the copy is discarded and the call returns normally: the outcome is
-    /// that of a defragmentation just before the swap.
+    /// If [#replaceBy] swaps the file meanwhile, the copy is discarded and the call returns normally: the outcome
+    /// is that of a defragmentation just before the swap.
     ///
     /// @throws ClosedChannelException if [#stopDefragmenting] or [#close] was called
     public void defragment() throws IOException {

@@ -36,7 +36,8 @@ class ShrinkingCrashTest {
         Run(long seed) throws IOException {
             random = new Random(seed);
             var shrinking = new ShrinkPolicy(4096, 0.1, 1024L * random.nextInt(1, 12), 1024L * random.nextInt(8, 100));
-            options = new BoltOptions(1024, BoltModel.anyForm(random), shrinking, BoltModel.anyPageMapThreshold(random));
+            options =
+                    new BoltOptions(1024, BoltModel.anyForm(random), shrinking, BoltModel.anyPageMapThreshold(random));
             disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             after = new BoltModel();
