@@ -2,6 +2,7 @@ package dev.cetera.ctl.backup;
 
 import dev.cetera.bolt.Bolt;
 import dev.cetera.ctl.snapshot.KeyHistory;
+import dev.cetera.ctl.snapshot.ScratchTable;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.schema.KeyValue;

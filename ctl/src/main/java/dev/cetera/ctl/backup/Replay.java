@@ -3,6 +3,7 @@ package dev.cetera.ctl.backup;
 import dev.cetera.api.leasepb.Lease;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
+import dev.cetera.ctl.snapshot.ScratchTable;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;

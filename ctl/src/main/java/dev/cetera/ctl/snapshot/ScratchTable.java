@@ -1,6 +1,5 @@
-package dev.cetera.ctl.backup;
+package dev.cetera.ctl.snapshot;
 
-import dev.cetera.ctl.snapshot.SnapshotFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -16,7 +15,7 @@ import java.security.MessageDigest;
 /// A map from byte strings to non-zero numbers in a mapped, unlinked file, so that the heap does not grow with the
 /// number of keys. It uses linear probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
 @SuppressWarnings("MustBeClosedChecker") // the arena is closed by grow and close
-final class ScratchTable implements Closeable {
+public final class ScratchTable implements Closeable {
     /// A slot holds the two halves of the digest and the value. A value of 0 marks a free slot.
     private static final int SLOT_LONGS = 3;
 
@@ -29,11 +28,11 @@ final class ScratchTable implements Closeable {
     private long slots;
     private long size;
 
-    ScratchTable(Path directory) {
+    public ScratchTable(Path directory) {
         this.directory = directory;
     }
 
-    void put(byte[] key, long value) throws IOException {
+    public void put(byte[] key, long value) throws IOException {
         if (size * 2 >= slots) {
             grow();
         }
@@ -42,7 +41,7 @@ final class ScratchTable implements Closeable {
     }
 
     /// Returns 0 for an absent key.
-    long get(byte[] key) {
+    public long get(byte[] key) {
         if (size == 0) {
             return 0;
         }
