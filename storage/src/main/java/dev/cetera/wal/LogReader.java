@@ -8,12 +8,14 @@ import dev.cetera.raftpb.RaftCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Replays WAL records into a member's initial state. Single-use and confined to one thread.
 final class LogReader {
     private final RecordReader records;
     private final Wal.SnapshotMark start;
+    private final UnaryOperator<Entry> retained;
     private final ArrayList<Entry> entries = new ArrayList<>();
     private byte @Nullable [] metadata;
     private HardState hardState = HardState.NONE;
@@ -21,7 +23,13 @@ final class LogReader {
     private boolean startFound;
 
     LogReader(RecordReader records, Wal.SnapshotMark start) {
+        this(records, start, UnaryOperator.identity());
+    }
+
+    /// Creates a reader that keeps what `retained` returns for each entry.
+    LogReader(RecordReader records, Wal.SnapshotMark start, UnaryOperator<Entry> retained) {
         this.records = records;
+        this.retained = retained;
         this.start = start;
         this.lastIndex = start.index();
     }
@@ -82,7 +90,7 @@ final class LogReader {
                 }
                 metadata = found;
             }
-            case RecordType.ENTRY -> entry(RaftCodec.readEntry(records.data("Entry")));
+            case RecordType.ENTRY -> entry(retained.apply(RaftCodec.readEntry(records.data("Entry"))));
             case RecordType.STATE -> state(RaftCodec.readHardState(records.data("HardState")));
             case RecordType.SNAPSHOT -> {
                 var mark = WalCodec.readSnapshotMark(records.data("Snapshot"));

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A member's write-ahead log, open for writing.
@@ -125,7 +126,14 @@ public final class Wal implements Closeable {
     /// Reads the records after `start` without writing or locking, and ignores a torn tail. Must not be used on a
     /// WAL that this process has open for writing, because closing a file could drop its lock.
     public static Replay read(Disk disk, Path dir, SnapshotMark start) throws IOException {
-        return WalDirectory.read(disk, dir, start);
+        return read(disk, dir, start, UnaryOperator.identity());
+    }
+
+    /// Like [#read(Disk, Path, SnapshotMark)], but keeps what `retained` returns for each entry, so that a caller
+    /// can drop the data that it does not need. The result must have the entry's term, index and type.
+    public static Replay read(Disk disk, Path dir, SnapshotMark start, UnaryOperator<Entry> retained)
+            throws IOException {
+        return WalDirectory.read(disk, dir, start, retained);
     }
 
     /// Returns the snapshot records up to the last recorded commit index, in write order, including the initial

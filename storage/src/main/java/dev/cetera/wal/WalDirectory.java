@@ -5,6 +5,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
+import dev.cetera.raft.Entry;
 import dev.cetera.raft.HardState;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, opens and reads WAL directories. Appending is left to [Wal].
@@ -123,12 +125,13 @@ final class WalDirectory {
         return opened;
     }
 
-    static Wal.Replay read(Disk disk, Path dir, Wal.SnapshotMark start) throws IOException {
+    static Wal.Replay read(Disk disk, Path dir, Wal.SnapshotMark start, UnaryOperator<Entry> retained)
+            throws IOException {
         var names = SegmentName.from(start.index(), SegmentName.all(disk, dir, QUIET));
         var files = new ArrayList<DiskFile>();
         try {
             openForReading(disk, dir, names, files);
-            var log = new LogReader(new RecordReader(files), start);
+            var log = new LogReader(new RecordReader(files), start, retained);
             log.readAll();
             if (!log.startFound()) {
                 throw new CorruptionException(dir, -1, "wal: snapshot not found");

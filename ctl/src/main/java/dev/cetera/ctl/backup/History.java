@@ -2,10 +2,8 @@ package dev.cetera.ctl.backup;
 
 import dev.cetera.bolt.Bolt;
 import dev.cetera.ctl.snapshot.KeyHistory;
-import dev.cetera.ctl.snapshot.ScratchTable;
-import dev.cetera.disk.CorruptionException;
+import dev.cetera.ctl.snapshot.LiveRows;
 import dev.cetera.disk.Disk;
-import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,22 +25,13 @@ final class History implements Closeable {
         long revision() {
             return Revision.mainOf(revisionKey);
         }
-
-        boolean isTombstone() {
-            return Revision.isTombstone(revisionKey);
-        }
     }
-
-    private static final long DELETED = -1;
 
     private final Disk disk;
     private final Chain chain;
     private final BaseSnapshot base;
-    /// The number of each key's newest row, or [#DELETED].
-    private final ScratchTable newest;
+    private final LiveRows live;
 
-    private long indexedRows;
-    private long liveKeys;
     private long scanned;
 
     /// Creates the history that starts at a snapshot.
@@ -52,33 +41,25 @@ final class History implements Closeable {
         this.disk = disk;
         this.chain = chain;
         this.base = base;
-        this.newest = new ScratchTable(scratch);
+        this.live = new LiveRows(base.path(), scratch);
     }
 
     /// Advances the index behind [#isLive] to `revision`, which must not decrease between calls.
     void advanceTo(long revision) throws IOException {
         scan(revision, row -> {
-            if (row.number <= indexedRows) {
-                return;
+            if (row.number > live.rows()) {
+                live.add(row.revisionKey, row.value);
             }
-            var keyValue = KeyValue.of(row.value);
-            if (!keyValue.isSound()) {
-                throw new CorruptionException(base.path(), -1, "invalid key-value record in bucket key");
-            }
-            var key = keyValue.key();
-            liveKeys += (row.isTombstone() ? 0 : 1) - (newest.get(key) > 0 ? 1 : 0);
-            newest.put(key, row.isTombstone() ? DELETED : row.number);
-            indexedRows = row.number;
         });
     }
 
     /// Whether the row holds the current value of its key.
     boolean isLive(Row row) {
-        return newest.get(KeyValue.of(row.value).key()) == row.number;
+        return live.isLive(row.number, row.value);
     }
 
     boolean hasLiveRows() {
-        return liveKeys > 0;
+        return live.liveKeys() > 0;
     }
 
     /// Passes all rows up to revision `upTo`, which must not be below the snapshot's, to `rows`.
@@ -119,6 +100,6 @@ final class History implements Closeable {
 
     @Override
     public void close() {
-        newest.close();
+        live.close();
     }
 }

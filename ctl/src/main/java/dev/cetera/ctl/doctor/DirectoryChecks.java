@@ -11,6 +11,7 @@ import dev.cetera.mvcc.Outcome;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,7 +22,7 @@ import java.util.stream.Collectors;
 final class DirectoryChecks {
     private DirectoryChecks() {}
 
-    static void run(List<DataDirectory> directories, Findings findings) throws IOException {
+    static void run(List<DataDirectory> directories, Path scratch, Findings findings) throws IOException {
         var members = new ArrayList<StoppedMember>();
         for (var directory : directories) {
             try {
@@ -57,7 +58,7 @@ final class DirectoryChecks {
                     "the directories belong to different clusters and were not compared: " + clusters,
                     "# Give only the directories of one cluster.");
         } else if (!members.isEmpty()) {
-            compareHashes(members, findings);
+            compareHashes(members, scratch, findings);
             compareRevisions(members, findings);
             replicatedState(Collections.max(members, Recovery.PROGRESS), findings);
             if (findings.target() == null) {
@@ -82,7 +83,7 @@ final class DirectoryChecks {
                         + Remedies.REPLACE_ANY);
     }
 
-    private static void compareHashes(List<StoppedMember> members, Findings findings) throws IOException {
+    private static void compareHashes(List<StoppedMember> members, Path scratch, Findings findings) throws IOException {
         if (members.size() < 2) {
             return;
         }
@@ -99,7 +100,7 @@ final class DirectoryChecks {
         var hashes = new ArrayList<Hashed>();
         for (var member : members) {
             try {
-                if (KeyHistory.hash(Disk.real(), member.backend().file(), revision)
+                if (KeyHistory.hash(Disk.real(), member.backend().file(), revision, scratch)
                         instanceof Outcome.Done<KvHash>(var hash)) {
                     hashes.add(new Hashed(member.id(), member.name(), hash));
                 } else {

@@ -6,6 +6,7 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.version.Version;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -57,9 +58,10 @@ public final class Doctor {
     /// Examines the files of stopped members, without writing to them and without using the network.
     ///
     /// @param target the release of Go etcd that is to start on the directories as they are; null for none
+    /// @param scratch a directory for temporary files
     /// @throws CommandException if one is not a data directory, or is in use
     /// @throws IOException if one cannot be read. Damage is a finding instead.
-    public static List<Finding> examine(List<DataDirectory> directories, @Nullable Version target)
+    public static List<Finding> examine(List<DataDirectory> directories, @Nullable Version target, Path scratch)
             throws CommandException, IOException {
         var findings = new Findings(target);
         var locks = new ArrayList<Closeable>();
@@ -67,7 +69,7 @@ public final class Doctor {
             for (var directory : directories) {
                 locks.add(directory.lock());
             }
-            DirectoryChecks.run(directories, findings);
+            DirectoryChecks.run(directories, scratch, findings);
         } finally {
             for (var lock : locks) {
                 lock.close();

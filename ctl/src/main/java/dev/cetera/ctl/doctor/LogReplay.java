@@ -1,5 +1,6 @@
 package dev.cetera.ctl.doctor;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.cluster.Members;
@@ -12,6 +13,7 @@ import dev.cetera.entry.EntryPayload;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
@@ -47,6 +49,20 @@ final class LogReplay {
         this.target = target;
         this.alarms = new LinkedHashSet<>(backend.alarms());
         this.downgrade = backend.rows().downgradeTarget();
+    }
+
+    /// Returns an empty entry in place of a put, a deletion or a transaction, which the replay ignores. Go etcd
+    /// takes snapshots by the number of entries, so such entries can add up to more than the heap.
+    static Entry withoutKeyValues(Entry entry) {
+        try {
+            return entry.type() == EntryType.NORMAL
+                            && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3(var request)
+                            && (request.hasPut() || request.hasDeleteRange() || request.hasTxn())
+                    ? new Entry(entry.term(), entry.index(), entry.type(), new byte[0])
+                    : entry;
+        } catch (InvalidProtocolBufferException _) {
+            return entry; // the replay reports it, unless a later entry replaces it
+        }
     }
 
     StoppedMember run(DataDirectory directory, MemberLog log)

@@ -51,7 +51,7 @@ record StoppedMember(
     ///
     /// @throws CorruptionException if the files are damaged
     static StoppedMember read(DataDirectory directory, @Nullable Version target) throws IOException {
-        var log = MemberLog.read(Disk.real(), directory.snap(), directory.wal());
+        var log = MemberLog.read(Disk.real(), directory.snap(), directory.wal(), LogReplay::withoutKeyValues);
         long snapshotIndex = log.snapshot() == null ? 0 : log.snapshot().meta().index();
         try {
             return new LogReplay(backend(directory, snapshotIndex), target).run(directory, log);

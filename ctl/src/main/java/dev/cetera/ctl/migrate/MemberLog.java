@@ -3,6 +3,7 @@ package dev.cetera.ctl.migrate;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.entry.EntryPayload;
+import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
@@ -13,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The snapshot and WAL that a member would replay at its next start. Immutable.
@@ -22,11 +24,17 @@ import org.jspecify.annotations.Nullable;
 public record MemberLog(@Nullable Snapshot snapshot, Wal.Replay replay) {
     /// Reads both directories without changing them.
     public static MemberLog read(Disk disk, Path snapDirectory, Path walDirectory) throws IOException {
+        return read(disk, snapDirectory, walDirectory, UnaryOperator.identity());
+    }
+
+    /// Reads both directories, and keeps what `retained` returns for each entry.
+    public static MemberLog read(Disk disk, Path snapDirectory, Path walDirectory, UnaryOperator<Entry> retained)
+            throws IOException {
         var snapshot = newestSnapshot(disk, snapDirectory, Wal.validSnapshots(disk, walDirectory));
         var start = snapshot == null
                 ? Wal.SnapshotMark.NONE
                 : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
-        return new MemberLog(snapshot, Wal.read(disk, walDirectory, start));
+        return new MemberLog(snapshot, Wal.read(disk, walDirectory, start, retained));
     }
 
     /// Skips damaged files without renaming them, because a running member may be writing one.

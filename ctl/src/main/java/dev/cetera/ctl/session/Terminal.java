@@ -3,6 +3,7 @@ package dev.cetera.ctl.session;
 import java.io.Console;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -39,6 +40,12 @@ public record Terminal(
     public void log(char level, String text) {
         out.flush();
         err.println(LOGGED.format(LocalDateTime.now(ZoneId.systemDefault())) + " " + level + " | " + text);
+    }
+
+    /// Returns the directory for temporary files: `TMPDIR`, or else the JVM's.
+    public Path temporaryDirectory() {
+        var given = environment.getOrDefault("TMPDIR", "");
+        return Path.of(given.isEmpty() ? System.getProperty("java.io.tmpdir") : given);
     }
 
     /// Whether the terminal echoes input.

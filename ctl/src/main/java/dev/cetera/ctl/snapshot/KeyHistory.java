@@ -1,6 +1,5 @@
 package dev.cetera.ctl.snapshot;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.ReadTx;
@@ -9,14 +8,10 @@ import dev.cetera.disk.Disk;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.schema.Bucket;
-import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
@@ -30,16 +25,21 @@ public final class KeyHistory {
     }
 
     /// Counts the keys that exist at the latest revision.
-    public static long liveKeys(Disk disk, Path file) throws IOException {
-        try (var tx = Bolt.view(disk, file)) {
-            return live(tx, file, Long.MAX_VALUE).size();
+    ///
+    /// @param scratch a directory for temporary files
+    public static long liveKeys(Disk disk, Path file, Path scratch) throws IOException {
+        try (var tx = Bolt.view(disk, file);
+                var live = new LiveRows(file, scratch)) {
+            scan(tx, file, Long.MAX_VALUE, live::add);
+            return live.liveKeys();
         }
     }
 
     /// Returns the hash that a member would report after starting on the file.
     ///
     /// @param revision the revision to hash up to; 0 for the latest
-    public static Outcome<KvHash> hash(Disk disk, Path file, long revision) throws IOException {
+    /// @param scratch a directory for temporary files
+    public static Outcome<KvHash> hash(Disk disk, Path file, long revision, Path scratch) throws IOException {
         try (var tx = Bolt.view(disk, file)) {
             long compacted = compactRevision(tx);
             var newest = new AtomicLong(Math.max(1, compacted));
@@ -51,37 +51,32 @@ public final class KeyHistory {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
             long upTo = revision > 0 ? revision : newest.get();
-            // As in KvHash, a compacted row is hashed only if it is its key's current one.
-            var live = live(tx, file, upTo);
-            var kept = Set.copyOf((live.isEmpty() ? live(tx, file, compacted) : live).values());
-            var crc = new CRC32C();
-            crc.update(Bucket.KEY.bytes());
-            scan(tx, file, upTo, (key, value) -> {
-                if (Revision.mainOf(key) > compacted || kept.contains(Revision.of(key))) {
-                    crc.update(key);
-                    crc.update(value);
+            // As in KvHash, a compacted row is hashed only if it is its key's current one. If no key exists at the
+            // revision, the rows that were current at the compaction count instead.
+            try (var live = new LiveRows(file, scratch);
+                    var liveAtCompaction = new LiveRows(file, scratch)) {
+                scan(tx, file, upTo, live::add);
+                if (live.liveKeys() == 0) {
+                    scan(tx, file, compacted, liveAtCompaction::add);
                 }
-            });
-            return new Outcome.Done<>(new KvHash((int) crc.getValue(), upTo, compacted));
+                int hash = checksum(tx, upTo, compacted, live.liveKeys() == 0 ? liveAtCompaction : live);
+                return new Outcome.Done<>(new KvHash(hash, upTo, compacted));
+            }
         }
     }
 
-    /// Returns each key that exists at a revision, with the revision of its row.
-    private static Map<ByteString, Revision> live(ReadTx tx, Path file, long upTo) throws IOException {
-        var live = new HashMap<ByteString, Revision>();
-        scan(tx, file, upTo, (revisionKey, value) -> {
-            var record = KeyValue.of(value);
-            if (!record.isSound()) {
-                throw new CorruptionException(file, -1, "invalid key-value record in bucket key");
-            }
-            var key = ByteString.copyFrom(record.key());
-            if (Revision.isTombstone(revisionKey)) {
-                live.remove(key);
-            } else {
-                live.put(key, Revision.of(revisionKey));
+    private static int checksum(ReadTx tx, long upTo, long compacted, LiveRows kept) throws IOException {
+        var crc = new CRC32C();
+        crc.update(Bucket.KEY.bytes());
+        var rows = new AtomicLong();
+        scan(tx, tx.path(), upTo, (key, value) -> {
+            long number = rows.incrementAndGet();
+            if (Revision.mainOf(key) > compacted || kept.isLive(number, value)) {
+                crc.update(key);
+                crc.update(value);
             }
         });
-        return live;
+        return (int) crc.getValue();
     }
 
     /// Passes the rows up to revision `upTo` to `rows`.

@@ -89,11 +89,8 @@ public record Restore(
     private void bumpRevision(WriteTx tx) throws IOException {
         var keys = bucket(tx, Bucket.KEY);
         var meta = bucket(tx, Bucket.META);
-        long latest = 0;
         var cursor = keys.cursor();
-        for (boolean more = cursor.first(); more; more = cursor.next()) {
-            latest = Revision.mainOf(cursor.key());
-        }
+        long latest = cursor.last() ? Revision.mainOf(cursor.key()) : 0;
         // A compaction may have removed the newest rows, and the revision must not go back.
         for (var compaction : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
             var stored = meta.get(compaction.bytes());

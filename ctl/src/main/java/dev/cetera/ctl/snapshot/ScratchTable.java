@@ -13,13 +13,15 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 
 /// A map from byte strings to non-zero numbers in a mapped, unlinked file, so that the heap does not grow with the
-/// number of keys. It uses linear probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
+/// number of keys. A small table is in native memory instead, and needs no writable directory. It uses linear
+/// probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
 @SuppressWarnings("MustBeClosedChecker") // the arena is closed by grow and close
 public final class ScratchTable implements Closeable {
     /// A slot holds the two halves of the digest and the value. A value of 0 marks a free slot.
     private static final int SLOT_LONGS = 3;
 
     private static final long INITIAL_SLOTS = 1 << 10;
+    private static final long MAX_NATIVE_BYTES = 6 << 20;
 
     private final Path directory;
     private final MessageDigest sha256 = SnapshotFile.sha256();
@@ -32,12 +34,13 @@ public final class ScratchTable implements Closeable {
         this.directory = directory;
     }
 
-    public void put(byte[] key, long value) throws IOException {
-        if (size * 2 >= slots) {
+    /// Returns the previous value, or 0 if the key was absent.
+    public long put(byte[] key, long value) throws IOException {
+        if (size * 4 >= slots * 3) {
             grow();
         }
         var digest = ByteBuffer.wrap(sha256.digest(key));
-        store(digest.getLong(), digest.getLong(), value);
+        return store(digest.getLong(), digest.getLong(), value);
     }
 
     /// Returns 0 for an absent key.
@@ -49,14 +52,16 @@ public final class ScratchTable implements Closeable {
         return at(table, find(digest.getLong(), digest.getLong()) + 2);
     }
 
-    private void store(long high, long low, long value) {
+    private long store(long high, long low, long value) {
         long index = find(high, low);
-        if (at(table, index + 2) == 0) {
+        long previous = at(table, index + 2);
+        if (previous == 0) {
             size++;
         }
         table.setAtIndex(ValueLayout.JAVA_LONG, index, high);
         table.setAtIndex(ValueLayout.JAVA_LONG, index + 1, low);
         table.setAtIndex(ValueLayout.JAVA_LONG, index + 2, value);
+        return previous;
     }
 
     /// Returns the index of the key's slot, or of the free slot where it belongs.
@@ -80,7 +85,8 @@ public final class ScratchTable implements Closeable {
             arena = Arena.ofConfined();
             slots = Math.max(INITIAL_SLOTS, slots * 2);
             size = 0;
-            table = map(slots * SLOT_LONGS * Long.BYTES);
+            long bytes = slots * SLOT_LONGS * Long.BYTES;
+            table = bytes <= MAX_NATIVE_BYTES ? arena.allocate(bytes, Long.BYTES) : map(bytes);
             for (long index = 0; index < oldSlots * SLOT_LONGS; index += SLOT_LONGS) {
                 if (at(old, index + 2) != 0) {
                     store(at(old, index), at(old, index + 1), at(old, index + 2));

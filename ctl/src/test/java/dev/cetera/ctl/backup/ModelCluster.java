@@ -116,7 +116,8 @@ public final class ModelCluster {
 
     /// Returns what `HashKV` gives, by the code of the `hashkv` command.
     RecordedHash hash(long revision, long compacted) throws IOException {
-        return switch (KeyHistory.hash(backend(revision, compacted), DB, revision)) {
+        var scratch = Path.of(System.getProperty("java.io.tmpdir"));
+        return switch (KeyHistory.hash(backend(revision, compacted), DB, revision, scratch)) {
             case Outcome.Done(var hash) -> new RecordedHash(revision, hash.compactRevision(), hash.hash());
             case Outcome.Refused(var why) -> throw new AssertionError(why);
         };

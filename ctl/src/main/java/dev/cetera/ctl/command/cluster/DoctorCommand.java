@@ -36,7 +36,7 @@ final class DoctorCommand {
                 ? Doctor.examine(session, target).stream()
                         .map(finding -> ConnectionFlags.addTo(finding, session.flags()))
                         .toList()
-                : Doctor.examine(directories, target);
+                : Doctor.examine(directories, target, session.terminal().temporaryDirectory());
         session.print(FindingsPrinter.report(findings, target));
         switch (Severity.highest(findings)) {
             case INFO -> {}

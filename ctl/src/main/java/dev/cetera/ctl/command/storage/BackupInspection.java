@@ -130,8 +130,7 @@ final class BackupInspection {
     }
 
     private static void verify(Session session, Catalog catalog) throws CommandException, IOException {
-        var tmpdir = session.terminal().environment().getOrDefault("TMPDIR", "");
-        var scratch = Path.of(tmpdir.isEmpty() ? System.getProperty("java.io.tmpdir") : tmpdir);
+        var scratch = session.terminal().temporaryDirectory();
         var lines = new ArrayList<String>();
         var json = new StringJoiner(",", "[", "]");
         int problems = 0;

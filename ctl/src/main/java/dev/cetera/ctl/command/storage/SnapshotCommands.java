@@ -153,7 +153,8 @@ public final class SnapshotCommands {
         boolean storage = session.has(Feature.CTL_STORAGE_COLUMNS);
         try {
             var status = SnapshotStatus.of(Disk.real(), path);
-            long keys = storage ? KeyHistory.liveKeys(Disk.real(), path) : status.totalKeys();
+            var scratch = session.terminal().temporaryDirectory();
+            long keys = storage ? KeyHistory.liveKeys(Disk.real(), path, scratch) : status.totalKeys();
             session.print(SnapshotPrinter.status(
                     status.hash(),
                     status.revision(),
@@ -169,7 +170,8 @@ public final class SnapshotCommands {
         session.needs(session.words().size() == 1, "hashkv requires exactly one argument");
         var path = existingFile(session);
         try {
-            switch (KeyHistory.hash(Disk.real(), path, session.flags().number("rev"))) {
+            var scratch = session.terminal().temporaryDirectory();
+            switch (KeyHistory.hash(Disk.real(), path, session.flags().number("rev"), scratch)) {
                 case Outcome.Done(var hash) ->
                     session.print(SnapshotPrinter.hashKv(
                             Integer.toUnsignedLong(hash.hash()), hash.revision(), hash.compactRevision()));
