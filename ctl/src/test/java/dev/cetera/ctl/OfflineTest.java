@@ -23,6 +23,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.testkit.Await;
@@ -81,6 +82,7 @@ class OfflineTest {
                     IntStream.rangeClosed(1, gone)
                             .mapToObj(i -> Revision.putKey(i, 0))
                             .toList(),
+                    RecordSums.EMPTY,
                     null);
         }
         return path;

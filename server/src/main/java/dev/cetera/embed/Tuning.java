@@ -1,12 +1,14 @@
 package dev.cetera.embed;
 
 import dev.cetera.auth.Bcrypt;
+import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.MemoryLockingDisk;
 import dev.cetera.disk.UnsyncedDisk;
 import dev.cetera.logs.Log;
+import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.spi.NodeEnvironment;
 import java.security.SecureRandom;
 
@@ -38,13 +40,14 @@ record Tuning(Settings settings) {
             long entries = catchUp < 0 ? Integer.MAX_VALUE : Math.min(catchUp, Integer.MAX_VALUE);
             tuned = tuned.withLogLimits(tuned.logLimits().withCatchUpEntries(entries));
         }
+        var limits = tuned.sizes();
+        return tuned.withSizes(limits.withState(limits.state().withStore(store(limits.state().store()))));
+    }
+
+    private StoreLimits store(StoreLimits defaults) {
+        var store = FeatureGate.COMPACT_HASH_CHECK.isOn(settings) ? defaults.withHashedBytes(Long.MAX_VALUE) : defaults;
         long batch = settings.get(MemberSetting.COMPACTION_BATCH_LIMIT);
-        if (batch > 0) {
-            var limits = tuned.sizes();
-            var store = limits.state().store().withCompactedRevisions(Math.clamp(batch, 1, Integer.MAX_VALUE));
-            tuned = tuned.withSizes(limits.withState(limits.state().withStore(store)));
-        }
-        return tuned;
+        return batch > 0 ? store.withCompactedRevisions(Math.clamp(batch, 1, Integer.MAX_VALUE)) : store;
     }
 
     private int bcryptCost() {

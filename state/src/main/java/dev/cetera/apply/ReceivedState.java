@@ -8,7 +8,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.LoadedIndex;
-import dev.cetera.mvcc.StoreLimits;
+import dev.cetera.mvcc.Store;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
@@ -38,13 +38,12 @@ public final class ReceivedState {
         this.auth = auth;
     }
 
-    static ReceivedState read(Replacement database, StoreLimits limits) throws IOException {
+    static ReceivedState read(Replacement database, Store store) throws IOException {
         try (var dbSnapshot = database.snapshot()) {
-            return new ReceivedState(
-                    LoadedIndex.of(dbSnapshot, database.path(), limits),
-                    leases(dbSnapshot),
-                    keys(dbSnapshot, Bucket.ALARM),
-                    AuthStore.read(AuthRows.of(dbSnapshot)));
+            var leases = leases(dbSnapshot);
+            var alarms = keys(dbSnapshot, Bucket.ALARM);
+            var auth = AuthStore.read(AuthRows.of(dbSnapshot));
+            return new ReceivedState(store.index(dbSnapshot), leases, alarms, auth);
         } catch (InvalidProtocolBufferException malformed) {
             throw unreadable(database.path(), malformed);
         }

@@ -36,6 +36,7 @@ import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Compaction;
+import dev.cetera.mvcc.IndexSettings;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Store;
@@ -55,6 +56,7 @@ import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -66,7 +68,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the applier, except where a component documents otherwise: [Store] and [Lessor] can be read from any
 /// thread, and [Alarms], [AuthStore] and [Members] publish immutable snapshots.
-public final class StateMachine {
+public final class StateMachine implements Closeable {
     /// The state restored from disk, and any work left to resume.
     ///
     /// @param unfinished a compaction that was accepted but had not finished when the member stopped, or null
@@ -157,6 +159,7 @@ public final class StateMachine {
                 release,
                 credentialProviders,
                 StateLimits.DEFAULTS,
+                IndexSettings.beside(backend),
                 watchers);
     }
 
@@ -175,21 +178,23 @@ public final class StateMachine {
             Version release,
             CredentialProviders credentialProviders,
             StateLimits limits,
+            IndexSettings index,
             ChangeListener watchers)
             throws IOException {
-        var lessor = new Lessor(minLeaseTtlSeconds, limits.leases());
         var rows = new ArrayList<LeaseRow>();
         backend.forEach(Bucket.LEASE, (key, value) -> rows.add(new LeaseRow(key, value)));
-        var restored = Store.restore(backend, limits.store());
         var raised = new ArrayList<byte[]>();
         backend.forEach(Bucket.ALARM, (key, _) -> raised.add(key));
+        var restored = Store.restore(backend, limits.store(), index);
+        var lessor = new Lessor(minLeaseTtlSeconds, limits.leases(), new StoredAttachments(restored.store()));
         Alarms alarms;
         AuthStore.Loaded loadedAuth;
         try {
-            lessor.restore(rows, restored.leases());
+            lessor.restore(rows);
             alarms = Alarms.restore(raised);
             loadedAuth = AuthStore.read(AuthRows.of(backend));
         } catch (InvalidProtocolBufferException malformed) {
+            restored.store().close();
             throw ReceivedState.unreadable(backend.path(), malformed);
         }
         var machine = new StateMachine(
@@ -207,6 +212,14 @@ public final class StateMachine {
                 release,
                 watchers);
         return new Opened(machine, restored.unfinished());
+    }
+
+    /// Closes the backend and the key index without writing.
+    @Override
+    public void close() throws IOException {
+        try (backend) {
+            store.close();
+        }
     }
 
     public Backend backend() {
@@ -331,7 +344,7 @@ public final class StateMachine {
     }
 
     /// Installs a snapshot received from another member, which holds a later state of the same history. Readers see
-    /// either the old or the new state; the old key index stays in memory while it has readers. After an error the
+    /// either the old or the new state; the old key index stays open while it has readers. After an error the
     /// member must stop; a restart recovers from either the old or the new files.
     ///
     /// @param database the database received with the snapshot; it contains at least the entries that the snapshot
@@ -339,14 +352,14 @@ public final class StateMachine {
     /// @return a compaction that the caller must resume, or null
     /// @throws IncompatibleVersionException if the cluster version is too new for this release
     public @Nullable Compaction install(Replacement database, Snapshot snapshot) throws IOException {
-        var received = ReceivedState.read(database, store.limits());
+        var received = ReceivedState.read(database, store);
         var unfinished = new @Nullable Compaction[1];
         backend.replaceBy(database, () -> {
             // Auth state first: readers recheck it after reading, so new keys are never served under old permissions.
             authStore.replaceBy(received.accounts());
             unfinished[0] = store.replaceBy(received.contents());
         });
-        lessor.restore(received.leases(), received.contents().leases());
+        lessor.restore(received.leases());
         alarms.replaceBy(received.alarms());
         initialConsistentIndex = backend.consistentIndex();
         try {
@@ -365,7 +378,7 @@ public final class StateMachine {
         return unfinished[0];
     }
 
-    /// Returns the number of applied requests that could add keys, revisions or leases.
+    /// Returns the number of applied requests after which [StateMemory#peakBytes] may have grown.
     public long growths() {
         return growths;
     }
@@ -489,7 +502,7 @@ public final class StateMachine {
             long lease = request.getLeaseRevoke().getID();
             return new ApplyResult.Revoked(payload.id(), revoke(lease), lease);
         }
-        if (memory.growth(request) > 0) {
+        if (memory.growth(request) > 0 || memory.sampleLease(request)) {
             growths++;
         }
         // etcd applies a request that exceeds the quota and still returns NOSPACE; all members must do the same.
@@ -626,7 +639,7 @@ public final class StateMachine {
         return new Outcome.Done<>(LeaseCheckpointResponse.getDefaultInstance());
     }
 
-    private Outcome<LeaseRevokeResponse> revoke(long id) {
+    private Outcome<LeaseRevokeResponse> revoke(long id) throws IOException {
         var keys = lessor.revoke(id);
         if (keys == null) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);

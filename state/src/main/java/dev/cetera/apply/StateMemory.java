@@ -4,26 +4,42 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.api.etcdserverpb.RequestOp;
-import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.lease.Lessor;
-import dev.cetera.mvcc.IndexSize;
+import dev.cetera.mvcc.Attachments;
 import dev.cetera.mvcc.Store;
 import dev.cetera.v2.V2Store;
+import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /// Estimates the heap usage of the replicated state: the key index, leases, users and roles, and the v2 store.
 ///
 /// The figures differ between members, so they may decide whether a request is proposed but never how it is applied.
 ///
-/// Thread-safe.
+/// Keys use no heap until they are deleted. An expiring lease deletes all its keys at once, and that cannot be refused,
+/// so the limit also applies to the deletion of any one lease.
+///
+/// Thread-safe, except [#sampleLease].
 public final class StateMemory {
+    /// The approximate heap that deleting a key with a lease uses until the backend and the index have written it.
+    private static final long LEASED_KEY_BYTES = 600;
+
+    /// The applier measures the lease of one in this many requests that attach keys.
+    private static final int SAMPLE_INTERVAL = 64;
+
     private final long limitBytes;
     private final Store store;
     private final Lessor lessor;
     private final AuthStore authStore;
     private final V2Store v2Store;
+    private final Attachments attachments;
+
+    // Confined to the applier
+    private long attachingRequests;
+    private long sampledLeaseBytes;
 
     StateMemory(long limitBytes, Store store, Lessor lessor, AuthStore authStore, V2Store v2Store) {
         this.limitBytes = limitBytes;
@@ -31,6 +47,7 @@ public final class StateMemory {
         this.lessor = lessor;
         this.authStore = authStore;
         this.v2Store = v2Store;
+        this.attachments = new Attachments(store);
     }
 
     public long limitBytes() {
@@ -47,14 +64,8 @@ public final class StateMemory {
     }
 
     /// Returns the most that applying a request adds to [#usedBytes]. Returns 0 for requests that must succeed at the
-    /// limit, including deletes, although their tombstones use memory until the next compaction.
+    /// limit, and for puts.
     public long growth(InternalRaftRequest request) {
-        if (request.hasPut()) {
-            return growth(request.getPut());
-        }
-        if (request.hasTxn()) {
-            return growth(request.getTxn());
-        }
         if (request.hasLeaseGrant()) {
             return Lessor.LEASE_BYTES;
         }
@@ -71,24 +82,66 @@ public final class StateMemory {
         return request.hasAuthUserAdd() || request.hasAuthRoleAdd() ? item : 0;
     }
 
-    private static long growth(TxnRequest txn) {
-        return Math.max(growth(txn.getSuccessList()), growth(txn.getFailureList()));
+    /// Returns whether a request attaches keys to a lease that has as many as can be deleted at once.
+    public boolean exceedsLease(InternalRaftRequest request) throws IOException {
+        return attachesKeys(request) && leaseBytes(request) >= limitBytes;
     }
 
-    private static long growth(List<RequestOp> branch) {
-        long sum = 0;
-        for (var op : branch) {
-            if (op.hasRequestPut()) {
-                sum += growth(op.getRequestPut());
-            } else if (op.hasRequestTxn()) {
-                sum += growth(op.getRequestTxn());
+    /// Measures the request's lease for [#peakBytes], if it is this request's turn. Confined to the applier.
+    boolean sampleLease(InternalRaftRequest request) throws IOException {
+        if (!attachesKeys(request) || attachingRequests++ % SAMPLE_INTERVAL != 0) {
+            return false;
+        }
+        sampledLeaseBytes = leaseBytes(request);
+        return true;
+    }
+
+    /// Returns the larger of [#usedBytes] and what deleting the lease sampled since the last call would use. Confined
+    /// to the applier.
+    public long peakBytes() {
+        long peak = Math.max(usedBytes(), sampledLeaseBytes);
+        sampledLeaseBytes = 0;
+        return peak;
+    }
+
+    private static boolean attachesKeys(InternalRaftRequest request) {
+        return request.getPut().getLease() != Lessor.NONE
+                || (request.hasTxn() && !leases(request).isEmpty());
+    }
+
+    /// Returns the most that deleting one of the request's leases would use, or 0 if all keys together are too few to
+    /// matter.
+    private long leaseBytes(InternalRaftRequest request) throws IOException {
+        long most = 0;
+        if (attachments.sizeBound().deletionCost() * LEASED_KEY_BYTES >= limitBytes) {
+            for (long lease : leases(request)) {
+                most = Math.max(most, attachments.size(lease).deletionCost() * LEASED_KEY_BYTES);
             }
         }
-        return sum;
+        return most;
     }
 
-    private static long growth(PutRequest put) {
-        int length = put.getKey().size();
-        return IndexSize.ofPut(length) + (put.getLease() == Lessor.NONE ? 0 : Lessor.attachmentBytes(length));
+    private static Set<Long> leases(InternalRaftRequest request) {
+        var leases = new HashSet<Long>();
+        addLease(request.getPut(), leases);
+        addLeases(request.getTxn().getSuccessList(), leases);
+        addLeases(request.getTxn().getFailureList(), leases);
+        return leases;
+    }
+
+    private static void addLeases(List<RequestOp> branch, Set<Long> into) {
+        for (var op : branch) {
+            addLease(op.getRequestPut(), into);
+            if (op.hasRequestTxn()) {
+                addLeases(op.getRequestTxn().getSuccessList(), into);
+                addLeases(op.getRequestTxn().getFailureList(), into);
+            }
+        }
+    }
+
+    private static void addLease(PutRequest put, Set<Long> into) {
+        if (put.getLease() != Lessor.NONE) {
+            into.add(put.getLease());
+        }
     }
 }

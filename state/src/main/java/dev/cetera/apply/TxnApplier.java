@@ -308,13 +308,7 @@ final class TxnApplier {
         var value =
                 put.getIgnoreValue() ? existing(before).value() : put.getValue().toByteArray();
         long lease = put.getIgnoreLease() ? existing(before).lease() : put.getLease();
-        boolean wasLeased = txn.put(key, value, lease);
-        if (lease != Lessor.NONE) {
-            // False only if `ignore_lease` keeps a lease that was already missing at restore; the key is kept.
-            boolean _ = lessor.attach(lease, key);
-        } else if (wasLeased) {
-            lessor.detach(key);
-        }
+        txn.put(key, value, lease);
         var response = PutResponse.newBuilder().setHeader(header(txn.revision()));
         if (put.getPrevKv() && before != null && admitted.test(before)) {
             response.setPrevKv(message(before));
@@ -353,12 +347,7 @@ final class TxnApplier {
             });
         }
         var deleted = txn.deleteRange(key, end);
-        for (var deletedKey : deleted) {
-            if (deletedKey.leased()) {
-                lessor.detach(deletedKey.key());
-            }
-        }
-        return response.setDeleted(deleted.size())
+        return response.setDeleted(deleted)
                 .setHeader(header(txn.revision()))
                 .build();
     }

@@ -58,6 +58,10 @@ public record HeapPlan(long heapBytes) {
         // Fixed: the parts, the floor in MiB, and the cap in MiB
         /// The key index, leases, users and roles, and the v2 store.
         STATE(Use.MEMBER, 64),
+        /// The memtables of the key index, which are part of [#STATE].
+        INDEX_CHANGES(Use.NESTED, 12, 0, 24),
+        /// The block cache of the key index, which is part of [#STATE].
+        INDEX_CACHE(Use.NESTED, 16, 0, 64),
         /// The state in a received snapshot, which is loaded before it replaces the member's own.
         RECEIVED_STATE(Use.INSTALLING, 64),
         DELETED_KEYS(Use.APPLYING, 32),

@@ -1,9 +1,5 @@
 package dev.cetera.lease;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /// One lease. Guarded by the lock of the [Lessor] it belongs to.
 final class Lease {
@@ -16,6 +12,10 @@ final class Lease {
 
     final long id;
     final long ttlSeconds;
+
+    /// The store's revision at the grant; -1 for a restored lease. An older key with this lease ID belongs to a lease
+    /// that was missing from the backend. As in etcd, it stays unattached until the next restart.
+    final long grantRevision;
 
     /// The expiry time on the primary's monotonic clock; [#FOREVER] on other members.
     long deadlineNanos = FOREVER;
@@ -39,12 +39,10 @@ final class Lease {
     /// Position in [LeaseExpiryHeap], which alone writes it.
     int slot = NOT_QUEUED;
 
-    /// The attached keys. Null if empty, to save memory: most leases in a large cluster have few keys or none.
-    private @Nullable TreeSet<Key> keys;
-
-    Lease(long id, long ttlSeconds) {
+    Lease(long id, long ttlSeconds, long grantRevision) {
         this.id = id;
         this.ttlSeconds = ttlSeconds;
+        this.grantRevision = grantRevision;
     }
 
     /// Returns the TTL from which a new primary counts down.
@@ -60,38 +58,5 @@ final class Lease {
     /// Returns whether the lease must be revoked and can no longer be renewed.
     boolean expired(long nowNanos) {
         return ended || (due(nowNanos) && heldUntilNanos <= nowNanos);
-    }
-
-    void attach(Key key) {
-        if (keys == null) {
-            keys = new TreeSet<>();
-        }
-        keys.add(key);
-    }
-
-    void detach(Key key) {
-        if (keys != null && keys.remove(key) && keys.isEmpty()) {
-            keys = null;
-        }
-    }
-
-    /// Returns the first attached key at or after `from`, or null.
-    byte @Nullable [] nextKey(byte[] from) {
-        var next = keys == null ? null : keys.ceiling(new Key(from));
-        return next == null ? null : next.bytes();
-    }
-
-    int size() {
-        return keys == null ? 0 : keys.size();
-    }
-
-    /// Returns a sorted copy of the attached keys.
-    List<byte[]> keys() {
-        if (keys == null) {
-            return List.of();
-        }
-        var sorted = new ArrayList<byte[]>(keys.size());
-        keys.forEach(key -> sorted.add(key.bytes()));
-        return sorted;
     }
 }

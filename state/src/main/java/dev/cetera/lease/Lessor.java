@@ -4,27 +4,25 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
-import dev.cetera.heap.HeapSize;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Holds a member's leases and the keys attached to them.
+/// Holds a member's leases. Their keys are in the store, which it reads through [AttachedKeys], never under its lock.
 ///
-/// Guarded by its own lock, so any thread may call any method. Replicated state ([#grant], [#forget], [#attach],
-/// [#detach], [#checkpoint], [#restore]) is changed only by the applier thread, in log order. Keep-alives, listings and
+/// Guarded by its own lock, so any thread may call any method. Replicated state ([#grant], [#forget],
+/// [#checkpoint], [#restore]) is changed only by the applier thread, in log order. Keep-alives, listings and
 /// the expiry check run on other threads. Methods hold the lock for at most O(log n), except [#promote], [#demote],
-/// [#restore], [#checkpoints], the copy in [#list], the expiry check, and those that iterate over all keys of a lease.
+/// [#restore], [#checkpoints], the copy in [#list] and the expiry check.
 ///
 /// The caller supplies the time: `nowNanos` may come from any monotonic clock, but always the same one.
 ///
-/// Invariants: a key has at most one lease, and that lease lists the key. While the lessor is primary, every lease has
-/// a deadline and is queued; otherwise none is.
+/// Invariant: while the lessor is primary, every lease has a deadline and is queued; otherwise none is.
 public final class Lessor {
     /// The lease ID that means "no lease", in a put and on a key.
     public static final long NONE = 0;
@@ -42,21 +40,17 @@ public final class Lessor {
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-    /// The estimated heap usage of a lease without its keys.
+    /// The estimated heap usage of a lease.
     public static final long LEASE_BYTES = 144;
 
-    /// The heap usage of an attached key's map entries, plus most of what deleting it needs: an expiring lease
-    /// deletes all its keys at once, and that cannot be rejected.
-    private static final long ATTACHMENT_BYTES = 304;
+    private static final byte[] FIRST_KEY = {};
 
     private final long minTtlSeconds;
     private final LeaseLimits limits;
+    private final AttachedKeys attached;
 
     @GuardedBy("this")
     private final HashMap<Long, Lease> leases = new HashMap<>();
-
-    @GuardedBy("this")
-    private final HashMap<Key, Lease> attachments = new HashMap<>();
 
     @GuardedBy("this")
     private final LeaseExpiryHeap leaseExpiryHeap = new LeaseExpiryHeap();
@@ -71,17 +65,18 @@ public final class Lessor {
     @GuardedBy("this")
     private long checkpointRound;
 
-    /// Creates a lessor with the default limits.
+    /// Creates a lessor with the default limits, whose leases have no keys.
     public Lessor(long minTtlSeconds) {
-        this(minTtlSeconds, LeaseLimits.DEFAULTS);
+        this(minTtlSeconds, LeaseLimits.DEFAULTS, AttachedKeys.NONE);
     }
 
     /// Creates an empty lessor that is not primary.
     ///
     /// @param minTtlSeconds shorter TTLs are raised to this; see [#minTtlSeconds]
-    public Lessor(long minTtlSeconds, LeaseLimits limits) {
+    public Lessor(long minTtlSeconds, LeaseLimits limits, AttachedKeys attached) {
         this.minTtlSeconds = minTtlSeconds;
         this.limits = limits;
+        this.attached = attached;
     }
 
     /// Returns the shortest TTL that survives a leader change: one and a half election timeouts, rounded down to
@@ -107,7 +102,7 @@ public final class Lessor {
         if (leases.containsKey(id)) {
             return new GrantResult.Refused(Refusal.LEASE_EXISTS);
         }
-        var lease = new Lease(id, Math.max(ttlSeconds, minTtlSeconds));
+        var lease = new Lease(id, Math.max(ttlSeconds, minTtlSeconds), attached.revision());
         leases.put(id, lease);
         bytes.addAndGet(LEASE_BYTES);
         if (primary) {
@@ -119,9 +114,16 @@ public final class Lessor {
     /// Returns the keys to delete for a revocation, sorted so that every member deletes them in the same order;
     /// null if the lease does not exist. Changes nothing: the caller deletes the keys and the row, and calls
     /// [#forget].
-    public synchronized @Nullable List<byte[]> revoke(long id) {
-        var lease = leases.get(id);
-        return lease == null ? null : lease.keys();
+    public @Nullable List<byte[]> revoke(long id) {
+        return keys(id, FIRST_KEY, Integer.MAX_VALUE);
+    }
+
+    private @Nullable List<byte[]> keys(long id, byte[] from, int most) {
+        Lease lease;
+        synchronized (this) {
+            lease = leases.get(id);
+        }
+        return lease == null ? null : attached.keys(id, lease.grantRevision, from, most);
     }
 
     /// Returns the sorted keys attached to a lease; empty if the lease does not exist.
@@ -132,23 +134,17 @@ public final class Lessor {
 
     /// Returns the first key attached to the lease that is at or after `from`; null if there is none or the lease
     /// does not exist.
-    public synchronized byte @Nullable [] nextKey(long id, byte[] from) {
-        var lease = leases.get(id);
-        return lease == null ? null : lease.nextKey(from);
+    public byte @Nullable [] nextKey(long id, byte[] from) {
+        var keys = keys(id, from, 1);
+        return keys == null || keys.isEmpty() ? null : keys.getFirst();
     }
 
-    /// Completes a revocation by removing the lease and its remaining attachments. Returns the key of the row to
-    /// delete from the bucket `lease`.
+    /// Completes a revocation by removing the lease. Returns the key of the row to delete from the bucket `lease`.
     public synchronized byte[] forget(long id) {
         var lease = leases.remove(id);
         if (lease != null) {
             leaseExpiryHeap.remove(lease);
-            long freed = LEASE_BYTES;
-            for (var key : lease.keys()) {
-                attachments.remove(new Key(key));
-                freed += attachmentBytes(key.length);
-            }
-            bytes.addAndGet(-freed);
+            bytes.addAndGet(-LEASE_BYTES);
         }
         return LeaseRow.key(id);
     }
@@ -187,75 +183,24 @@ public final class Lessor {
         return leases.containsKey(id);
     }
 
-    /// Returns the estimated heap usage of all leases and their attachments.
+    /// Returns the estimated heap usage of all leases.
     public long bytes() {
         return bytes.get();
-    }
-
-    /// Returns what attaching a key of this length adds to [#bytes]. A key that moves between leases is held twice.
-    public static long attachmentBytes(int keyLength) {
-        return ATTACHMENT_BYTES + HeapSize.ofArray(keyLength) + keyLength;
     }
 
     public synchronized int size() {
         return leases.size();
     }
 
-    /// Returns the number of keys attached to any lease.
-    public synchronized int attached() {
-        return attachments.size();
-    }
-
-    /// Attaches a key to a lease, detaching it from any other. Returns false and changes nothing if the lease does
-    /// not exist.
-    public synchronized boolean attach(long id, byte[] key) {
-        var lease = leases.get(id);
-        if (lease == null) {
-            return false;
-        }
-        var wrapped = new Key(key);
-        var previous = attachments.put(wrapped, lease);
-        if (previous == null) {
-            bytes.addAndGet(attachmentBytes(key.length));
-        } else if (previous != lease) {
-            previous.detach(wrapped);
-        }
-        lease.attach(wrapped);
-        return true;
-    }
-
-    /// Detaches a key from its lease, if it has one.
-    public synchronized void detach(byte[] key) {
-        var wrapped = new Key(key);
-        var lease = attachments.remove(wrapped);
-        if (lease != null) {
-            lease.detach(wrapped);
-            bytes.addAndGet(-attachmentBytes(key.length));
-        }
-    }
-
-    /// Returns the lease of a key, or [#NONE].
-    public synchronized long leaseOf(byte[] key) {
-        var lease = attachments.get(new Key(key));
-        return lease == null ? NONE : lease.id;
-    }
-
-    /// Like [#restore(Collection, Map)], without attached keys.
-    public void restore(Collection<LeaseRow> rows) throws InvalidProtocolBufferException {
-        restore(rows, Map.of());
-    }
-
     /// Atomically replaces all leases with the rows of the bucket `lease`. Leaves the lessor demoted: only the
     /// leader tracks expiry, and this member is no longer or not yet the leader.
     ///
-    /// @param attached the keys by lease ID; as in etcd, keys whose lease is missing stay unattached
     /// @throws InvalidProtocolBufferException if a row is malformed; the lessor is then unchanged
-    public void restore(Collection<LeaseRow> rows, Map<Long, List<byte[]>> attached)
-            throws InvalidProtocolBufferException {
+    public void restore(Collection<LeaseRow> rows) throws InvalidProtocolBufferException {
         var restored = new ArrayList<Lease>(rows.size());
         for (var row : rows) {
             var stored = row.decode();
-            var lease = new Lease(stored.getID(), Math.max(stored.getTTL(), minTtlSeconds));
+            var lease = new Lease(stored.getID(), Math.max(stored.getTTL(), minTtlSeconds), -1);
             lease.checkpointSeconds = Math.max(0, stored.getRemainingTTL());
             lease.checkpointStored = lease.checkpointSeconds > 0;
             restored.add(lease);
@@ -263,15 +208,9 @@ public final class Lessor {
         synchronized (this) {
             primary = false;
             leaseExpiryHeap.clear();
-            attachments.clear();
             leases.clear();
             restored.forEach(lease -> leases.put(lease.id, lease));
             bytes.set(LEASE_BYTES * leases.size());
-            attached.forEach((lease, keys) -> {
-                for (var key : keys) {
-                    boolean _ = attach(lease, key);
-                }
-            });
         }
     }
 
@@ -372,17 +311,22 @@ public final class Lessor {
 
     /// Like [#expiredAt], for the caller that proposes the revocations. The returned leases can no longer be
     /// renewed, not even by a renewal that read the clock earlier.
-    public synchronized List<Long> endAt(long nowNanos, int limit) {
+    public List<Long> endAt(long nowNanos, int limit) {
+        var sizes = new HashMap<Long, Long>();
+        for (long id : expiredAt(nowNanos, limit)) {
+            sizes.put(id, attached.count(id));
+        }
+        return endAt(nowNanos, limit, lease -> sizes.getOrDefault(lease.id, 0L));
+    }
+
+    private synchronized List<Long> endAt(long nowNanos, int limit, ToLongFunction<Lease> size) {
         var expired = leaseExpiryHeap.expired(nowNanos, limit);
-        long keys = expired.stream()
-                .filter(lease -> lease.ended)
-                .mapToLong(Lease::size)
-                .sum();
+        long keys = expired.stream().filter(lease -> lease.ended).mapToLong(size).sum();
         var ended = new ArrayList<Lease>();
         for (var lease : expired) {
             if (!lease.ended && keys <= MAX_REVOKING_KEYS) {
                 lease.ended = true;
-                keys += lease.size();
+                keys += size.applyAsLong(lease);
             }
             if (lease.ended) {
                 ended.add(lease);
@@ -445,17 +389,19 @@ public final class Lessor {
 
     // Queries
 
-    public synchronized TimeToLive timeToLive(long id, long nowNanos) {
-        var lease = leases.get(id);
-        return lease == null ? TimeToLive.missing(id) : timeToLive(lease, nowNanos, List.of());
+    public TimeToLive timeToLive(long id, long nowNanos) {
+        return timeToLive(id, nowNanos, List.of());
     }
 
-    public synchronized TimeToLive timeToLiveWithKeys(long id, long nowNanos) {
-        var lease = leases.get(id);
-        return lease == null ? TimeToLive.missing(id) : timeToLive(lease, nowNanos, lease.keys());
+    public TimeToLive timeToLiveWithKeys(long id, long nowNanos) {
+        return timeToLive(id, nowNanos, keys(id));
     }
 
-    private static TimeToLive timeToLive(Lease lease, long nowNanos, List<byte[]> keys) {
+    private synchronized TimeToLive timeToLive(long id, long nowNanos, List<byte[]> keys) {
+        var lease = leases.get(id);
+        if (lease == null) {
+            return TimeToLive.missing(id);
+        }
         var remaining = lease.deadlineNanos == Lease.FOREVER
                 ? TimeToLive.FOREVER_SECONDS
                 : (lease.deadlineNanos - nowNanos) / NANOS_PER_SECOND;

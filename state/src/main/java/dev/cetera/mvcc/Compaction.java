@@ -1,46 +1,65 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.bolt.Cursor;
+import dev.cetera.index.IndexMaintenance;
+import dev.cetera.index.IndexSnapshot;
+import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// A physical compaction, which deletes the records that can no longer be read from the backend. Confined to one thread
-/// at a time, never the applier. Compactions run sequentially, in order.
+/// A physical compaction, which deletes the records that can no longer be read from the backend. Confined to the thread
+/// that [maintains the index][Store#maintain]. Compactions run sequentially, in order.
 ///
-/// The index at the time the compaction was accepted determines what is kept: each key's newest revision at or below
-/// the compact revision, unless that is a tombstone from an earlier revision. As in etcd 3.4.34 and later, a tombstone
-/// exactly at the compact revision is kept, because a watch may still start there and must see the deletion. Nothing is
-/// deleted until the scheduled compact revision is committed to the backend, so after a crash the compaction resumes
-/// and leaves no gaps.
+/// It keeps each key's newest revision at or below the compact revision, unless that is a tombstone from an earlier
+/// revision. As in etcd 3.4.34 and later, a tombstone exactly at the compact revision is kept, because a watch may
+/// still start there and must see the deletion.
+///
+/// It scans only the revisions since the previous compaction. Each of them makes its predecessor obsolete, and a
+/// tombstone also itself. Both are removed in one transaction, so no crash leaves a put without its tombstone.
+///
+/// Nothing is deleted until two things are durable. One is the scheduled compact revision, so that the compaction
+/// resumes after a crash. The other is the index up to that revision, because a restart could not redo entries whose
+/// records are gone.
 public final class Compaction {
-    /// The record prefix that is read to find its key. Few keys are longer, but many values are.
-    private static final int KEY_PREFIX_BYTES = 4096;
+    /// What rewriting the leaf of a removed record costs, beyond that record.
+    private static final long LEAF_BYTES = 4096;
 
+    private final Store store;
     private final Backend backend;
-    private final StoreLimits limits;
+    private final IndexMaintenance maintenance;
     private final long revision;
+
+    /// The revision up to which the index must be flushed.
+    private final long indexRevision;
+
     /// The generation of the backend that the index belongs to.
     private final long generation;
-    private final @Nullable CompactionHasher hasher;
-    private KeyIndex.@Nullable Root root;
-    private byte[] next = Revision.putKey(0, 0);
-    private long removedRecords;
 
-    Compaction(
-            Backend backend, StoreLimits limits, long revision, KeyIndex.Root root, @Nullable CompactionHasher hasher) {
-        this.hasher = hasher;
+    private final @Nullable CompactionHasher hasher;
+
+    /// The key of the next record to scan; null before the first batch.
+    private byte @Nullable [] next;
+
+    private long removedRecords;
+    private boolean finished;
+
+    Compaction(Store store, Backend backend, long revision, long indexRevision, @Nullable CompactionHasher hasher) {
+        this.store = store;
         this.backend = backend;
-        this.limits = limits;
+        this.maintenance = store.index().maintenance();
         this.generation = backend.generation();
         this.revision = revision;
-        this.root = root;
+        this.indexRevision = indexRevision;
+        this.hasher = hasher;
     }
 
     public long revision() {
@@ -59,17 +78,19 @@ public final class Compaction {
     }
 
     /// Durably removes one batch. The caller may pause between steps. Does nothing until the entry that requested
-    /// the compaction has been applied completely.
+    /// the compaction has been applied completely, or while the backend is being defragmented.
     ///
     /// @return true if there is more to do
     public boolean step() throws IOException {
-        return step(limits.compactedRevisions());
+        return step(store.limits().compactedRevisions());
     }
 
-    boolean step(int batch) throws IOException {
-        if (root == null || isOverthrown()) {
-            root = null;
+    boolean step(int records) throws IOException {
+        if (finished || isOverthrown()) {
             return false;
+        }
+        if (backend.isDefragmenting()) {
+            return true;
         }
         if (!isScheduledInBackend()) {
             backend.commit();
@@ -77,67 +98,116 @@ public final class Compaction {
                 return true;
             }
         }
-        var removed = new ArrayList<byte[]>();
-        var seen = 0;
-        var bytes = 0L;
-        var maxBytes = limits.compactedBytes();
-        var resumeKey = next;
-        try (var snapshot = backend.snapshot()) {
-            if (snapshot.generation() != generation) {
+        if (maintenance.flushedRevision() < indexRevision) {
+            var _ = maintenance.step();
+            if (maintenance.flushedRevision() < indexRevision) {
                 return true;
             }
-            var cursor = snapshot.cursor(Bucket.KEY);
-            for (var more = cursor.seek(next); more && seen < batch && bytes < maxBytes; more = cursor.next()) {
-                var key = cursor.key();
-                if (Revision.mainOf(key) > revision) {
-                    break;
-                }
-                seen++;
-                resumeKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
-                var record = cursor.valueInPlace();
-                bytes += record.byteSize();
-                boolean retained = isRetained(root, key, record);
-                if (hasher != null) {
-                    hasher.add(key, record, retained);
-                }
-                if (!retained) {
-                    removed.add(key);
-                }
-            }
         }
-        var done = seen < batch && bytes < maxBytes;
-        if (!backend.purge(generation, removed, done ? new Revision(revision, 0) : null)) {
+        var batch = store.withView(view -> scan(view, records));
+        var end = batch.isLast ? new Revision(revision, 0) : null;
+        if (batch.resumeKey == null || !backend.purge(generation, List.copyOf(batch.removed), batch.sums, end)) {
             return true;
         }
-        removedRecords += removed.size();
+        removedRecords += batch.removed.size();
         // Advance only after the purge, so that a step that failed for lack of disk space can be retried.
-        next = resumeKey;
-        if (done) {
-            root = null;
+        next = batch.resumeKey;
+        if (batch.isLast) {
+            finished = true;
+            maintenance.purged(revision, removedRecords);
             if (hasher != null) {
                 hasher.finish();
             }
         }
-        return !done;
+        return !finished;
     }
 
-    private boolean isRetained(KeyIndex.Root index, byte[] revisionKey, MemorySegment record) {
-        var main = Revision.mainOf(revisionKey);
-        if (Revision.isTombstone(revisionKey) && main != revision) {
+    /// The result of scanning some records.
+    private static final class Batch {
+        final TreeSet<byte[]> removed = new TreeSet<>(Arrays::compareUnsigned);
+        RecordSums sums = RecordSums.EMPTY;
+        long bytes;
+        boolean isLast;
+
+        /// Null if the backend was replaced.
+        byte @Nullable [] resumeKey;
+
+        /// Adds a version's record, unless an interrupted compaction has already removed it.
+        void remove(@Nullable KeyVersion version, Cursor records) throws IOException {
+            if (version == null) {
+                return;
+            }
+            var key = version.tombstone()
+                    ? Revision.tombstoneKey(version.main(), version.sub())
+                    : Revision.putKey(version.main(), version.sub());
+            if (records.seek(key) && Arrays.equals(records.key(), key) && removed.add(key)) {
+                sums = sums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
+                bytes += LEAF_BYTES + version.bytes();
+            }
+        }
+    }
+
+    private Batch scan(View view, int most) throws IOException {
+        var batch = new Batch();
+        try (var snapshot = backend.snapshot()) {
+            if (snapshot.generation() != generation || !view.isOf(snapshot)) {
+                return batch;
+            }
+            long first = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
+            var resumeKey = next == null ? Revision.putKey(first, 0) : next;
+            var cursor = snapshot.cursor(Bucket.KEY);
+            var lookups = snapshot.cursor(Bucket.KEY);
+            long maxBytes = store.limits().compactedBytes();
+            int seen = 0;
+            for (var more = cursor.seek(resumeKey); more && seen < most && batch.bytes < maxBytes; seen++) {
+                var key = cursor.key();
+                if (!Revision.isKey(key)) {
+                    throw store.verifier().corrupt("invalid revision in bucket key");
+                }
+                if (Revision.mainOf(key) > revision) {
+                    break;
+                }
+                resumeKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
+                var record = KeyValue.of(cursor.value());
+                batch.bytes += record.encoded().length;
+                examine(view.index(), key, record, batch, lookups);
+                more = cursor.next();
+            }
+            batch.isLast = seen < most && batch.bytes < maxBytes;
+            batch.resumeKey = resumeKey;
+        }
+        return batch;
+    }
+
+    private void examine(IndexSnapshot index, byte[] revisionKey, KeyValue record, Batch batch, Cursor lookups)
+            throws IOException {
+        long main = Revision.mainOf(revisionKey);
+        boolean createsKey = !Revision.isTombstone(revisionKey)
+                && main > maintenance.irregularRevision()
+                && record.isSound()
+                && record.version() == 1;
+        if (createsKey && hasher == null) {
+            return; // its predecessor is at most a tombstone, which removes itself
+        }
+        var version = store.verifier().verify(index, revisionKey, record);
+        var key = IndexKeys.of(record.key());
+        if (main > maintenance.purgedRevision()) {
+            batch.remove(index.before(key, main, version.sub()), lookups);
+        }
+        if (version.tombstone() && !isRetained(index, key, version)) {
+            batch.remove(version, lookups);
+        }
+        if (hasher != null) {
+            hasher.add(revisionKey, record.encoded(), isRetained(index, key, version));
+        }
+    }
+
+    private boolean isRetained(IndexSnapshot index, byte[] key, KeyVersion version) throws IOException {
+        if (version.tombstone() && version.main() != revision) {
             return false;
         }
-        var newest = index.get(keyOf(record));
-        var version = newest == null ? null : newest.asOf(revision);
-        return version != null && version.main == main && version.sub() == Revision.subOf(revisionKey);
-    }
-
-    private static byte[] keyOf(MemorySegment record) {
-        var prefix = KeyValue.of(bytes(record, Math.min(KEY_PREFIX_BYTES, record.byteSize())));
-        return (prefix.beginsWithKey() ? prefix : KeyValue.of(bytes(record, record.byteSize()))).key();
-    }
-
-    private static byte[] bytes(MemorySegment record, long first) {
-        return record.asSlice(0, first).toArray(ValueLayout.JAVA_BYTE);
+        var newest = index.asOf(key, revision);
+        return newest != null && newest.isAt(version.main(), version.sub());
     }
 
     private boolean isScheduledInBackend() throws IOException {

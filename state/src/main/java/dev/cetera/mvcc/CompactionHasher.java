@@ -2,7 +2,6 @@ package dev.cetera.mvcc;
 
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Revision;
-import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
@@ -29,7 +28,7 @@ final class CompactionHasher {
     /// Adds a record unless it was already added, which happens when a batch is rescanned after the disk was full.
     ///
     /// @param retained whether the compaction keeps the record
-    void add(byte[] revisionKey, MemorySegment record, boolean retained) {
+    void add(byte[] revisionKey, byte[] record, boolean retained) {
         if (Arrays.compareUnsigned(revisionKey, lastKey) <= 0) {
             return;
         }
@@ -37,7 +36,7 @@ final class CompactionHasher {
         anyLiveKey |= retained && !Revision.isTombstone(revisionKey);
         if (retained || Revision.mainOf(revisionKey) > previous) {
             crc.update(revisionKey);
-            crc.update(record.asByteBuffer());
+            crc.update(record);
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.cetera.mvcc;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,7 +22,7 @@ final class HistoryBuilder {
     }
 
     /// Adds the log's current change. Returns false, without adding it, if it starts a revision beyond the limits.
-    boolean add(RevisionLog log) throws IOException {
+    boolean add(RevisionLog log) {
         if (log.main() != main) {
             if (!events.isEmpty() && (changes.size() + 1 >= maxRevisions || bytes >= maxBytes)) {
                 next = log.main();

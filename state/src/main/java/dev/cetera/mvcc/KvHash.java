@@ -35,8 +35,8 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
             }
             var stored = log.stored();
             if (log.main() <= view.compactRevision()) {
-                var newest = View.liveAt(view.root().get(stored.key()), liveAtRevision);
-                if (newest == null || newest.main != log.main() || newest.sub() != log.sub()) {
+                var newest = view.liveAt(stored.key(), liveAtRevision);
+                if (newest == null || !newest.isAt(log.main(), log.sub())) {
                     continue;
                 }
             }
@@ -51,14 +51,16 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
     ///
     /// @param tombstoneFirst whether a key that the revision deletes and then creates again counts as deleted, as
     ///     from etcd 3.4.34 and 3.5.16 on
-    private static boolean hasLiveKey(View view, long revision, boolean tombstoneFirst) {
-        var any = new boolean[1];
-        view.walk(new byte[0], null, (_, newest) -> {
-            var live = View.liveAt(newest, revision);
-            var older = live == null ? null : live.older();
-            any[0] = live != null && !(tombstoneFirst && older != null && older.main == revision);
-            return !any[0];
-        });
-        return any[0];
+    private static boolean hasLiveKey(View view, long revision, boolean tombstoneFirst) throws IOException {
+        var live = view.live(new byte[0], null, revision);
+        while (live.next()) {
+            var version = live.version();
+            boolean mayBeRecreated = tombstoneFirst && version.main() == revision && revision > view.compactRevision();
+            var older = mayBeRecreated ? view.index().before(live.key(), revision, version.sub()) : null;
+            if (older == null || older.main() != revision) {
+                return true;
+            }
+        }
+        return false;
     }
 }

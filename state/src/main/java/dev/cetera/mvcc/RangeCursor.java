@@ -2,25 +2,21 @@ package dev.cetera.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
-import dev.cetera.bolt.Cursor;
-import dev.cetera.schema.Bucket;
+import dev.cetera.index.KeyCursor;
+import dev.cetera.index.KeyVersion;
+import dev.cetera.mvcc.RecordReader.GoneException;
 import dev.cetera.schema.KeyValue;
-import dev.cetera.schema.Revision;
-import dev.cetera.schema.Snapshot;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the key-values of a range at one revision, in key order and in chunks, so that unread data uses no memory. The
 /// count and total size are computed up front, by walking the index or, if the key-values are filtered or trimmed, the
 /// key-values themselves.
 ///
-/// From then until it is closed, the cursor holds a backend snapshot. Neither a compaction nor a replacement of the
+/// From then until it is closed, the cursor holds a backend snapshot and the index files. Neither a compaction nor a replacement of the
 /// file can affect it between chunks, and the file cannot reuse pages in the meantime.
 ///
 /// Thread-safe: any thread may close the cursor, without waiting for a read in progress. Chunks are read sequentially,
@@ -40,54 +36,47 @@ public final class RangeCursor implements Closeable {
     private record Summary(
             long number, long bytes, boolean more, @Nullable List<KeyValue> whole) {}
 
-    private final Store store;
     private final View view;
-    private final byte @Nullable [] end;
-    private final long at;
-    private final int lookAhead;
     private final Shape shape;
     private final long rangeCount;
     private final Summary summary;
 
     // State confined to the thread that reads a chunk; the lock taken before and after each chunk publishes it
-    private final Queue<KeyVersion> prefetched = new ArrayDeque<>();
-
-    /// The key at which the index walk resumes, or null if it is complete.
-    private byte @Nullable [] next;
+    private final RecordReader reader;
+    private KeyCursor keys;
 
     /// The number of key-values not yet returned.
     private long remaining;
-
-    private @Nullable Snapshot file;
-
-    /// A cursor in the backend snapshot. It is reused because adjacent keys were often written consecutively.
-    private @Nullable Cursor records;
 
     /// Whether a chunk is being read, which needs the backend snapshot until it ends.
     @GuardedBy("this")
     private boolean reading;
 
+    @GuardedBy("this")
+    private boolean released;
+
     /// Written under the lock; the thread that reads a chunk checks it without the lock.
     private volatile boolean closed;
 
-    private RangeCursor(Store store, View view, RangeQuery query, long at, Shape shape, long keep)
+    /// Takes ownership of the reader, and of one reference to the view's index.
+    private RangeCursor(View view, RecordReader reader, RangeQuery query, long at, Shape shape, long keep)
             throws IOException, GoneException {
-        this.store = store;
         this.view = view;
-        this.end = query.exclusiveEnd();
-        this.at = at;
-        this.lookAhead = store.limits().lookAhead();
+        this.reader = reader;
         this.shape = shape;
-        this.rangeCount = view.count(query.key(), end, at);
         synchronized (this) {
-            next = query.key();
+            keys = view.live(query.key(), query.exclusiveEnd(), at);
             long most = query.maxKeyValues();
-            summary = shape.equals(Shape.AS_STORED) ? summarizeFromIndex(most, keep) : summarizeFromValues(most, keep);
+            boolean unmodified = shape.equals(Shape.AS_STORED);
+            summary = unmodified ? summarizeFromIndex(most, keep) : summarizeFromValues(most, keep);
+            rangeCount = unmodified && !summary.more()
+                    ? summary.number()
+                    : view.count(query.key(), query.exclusiveEnd(), at).keys();
             remaining = summary.number();
-            prefetched.clear();
-            next = query.key();
             if (summary.whole() != null) {
                 close();
+            } else {
+                keys = view.live(query.key(), query.exclusiveEnd(), at);
             }
         }
     }
@@ -97,26 +86,23 @@ public final class RangeCursor implements Closeable {
         long total = 0;
         long sum = 0;
         var kept = new ArrayList<KeyVersion>();
-        for (var version = nextVersion(); version != null && total < most; version = nextVersion()) {
+        var version = nextVersion();
+        for (; version != null && total < most; version = nextVersion()) {
             total++;
-            sum += KeyValue.listedBytes(version.bytes);
+            sum += KeyValue.listedBytes(version.bytes());
             if (sum <= keep) {
                 kept.add(version);
             }
         }
         if (sum > keep) {
-            // A compaction is published in a view before it removes any record.
-            if (mayBeCompactedIn(file())) {
-                close();
-                throw new GoneException();
-            }
-            return new Summary(total, sum, total < rangeCount, null);
+            reader.requireComplete();
+            return new Summary(total, sum, version != null, null);
         }
         var whole = new ArrayList<KeyValue>(kept.size());
-        for (var version : kept) {
-            whole.add(read(version));
+        for (var each : kept) {
+            whole.add(reader.read(each));
         }
-        return new Summary(total, sum, total < rangeCount, whole);
+        return new Summary(total, sum, version != null, whole);
     }
 
     private Summary summarizeFromValues(long most, long keep) throws IOException, GoneException {
@@ -146,10 +132,21 @@ public final class RangeCursor implements Closeable {
         if (refusal != null) {
             return new Outcome.Refused<>(refusal);
         }
+        if (!view.index().retain()) {
+            return new Outcome.Refused<>(Refusal.COMPACTED);
+        }
+        var reader = new RecordReader(store, view, at);
+        RangeCursor cursor = null;
         try {
-            return new Outcome.Done<>(new RangeCursor(store, view, query, at, shape, keep));
+            cursor = new RangeCursor(view, reader, query, at, shape, keep);
+            return new Outcome.Done<>(cursor);
         } catch (GoneException _) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
+        } finally {
+            if (cursor == null) {
+                reader.close();
+                view.index().release();
+            }
         }
     }
 
@@ -234,7 +231,7 @@ public final class RangeCursor implements Closeable {
     /// Returns the next key-value that passes the shape; null at the end and once the cursor is closed.
     private @Nullable KeyValue nextShaped() throws IOException, GoneException {
         for (var version = nextVersion(); version != null; version = nextVersion()) {
-            var kv = shape.of(read(version));
+            var kv = shape.of(reader.read(version));
             if (kv != null) {
                 return kv;
             }
@@ -242,88 +239,19 @@ public final class RangeCursor implements Closeable {
         return null;
     }
 
-    private @Nullable KeyVersion nextVersion() {
-        while (!closed && prefetched.isEmpty() && next != null) {
-            lookAhead(next);
-        }
-        return closed ? null : prefetched.poll();
+    private @Nullable KeyVersion nextVersion() throws IOException {
+        return !closed && keys.next() ? keys.version() : null;
     }
 
-    private void lookAhead(byte[] from) {
-        var last = new byte[1][];
-        int[] seen = {0};
-        view.walkLive(from, end, at, (key, newest) -> {
-            last[0] = key;
-            var version = View.liveAt(newest, at);
-            if (version != null) {
-                prefetched.add(version);
-            }
-            return ++seen[0] < lookAhead;
-        });
-        next = seen[0] < lookAhead ? null : Arrays.copyOf(last[0], last[0].length + 1);
-    }
-
-    private KeyValue read(KeyVersion version) throws IOException, GoneException {
-        var inMemory = view.inTail(version);
-        if (inMemory != null) {
-            return inMemory;
-        }
-        var from = file();
-        var stored = view.isOf(from) ? records(from).get(Revision.putKey(version.main, version.sub())) : null;
-        if (stored != null) {
-            return KeyValue.of(stored);
-        }
-        var compacted = mayBeCompactedIn(from);
-        close();
-        if (compacted) {
-            throw new GoneException();
-        }
-        throw store.missing(version.main, version.sub());
-    }
-
-    private Cursor records(Snapshot from) throws IOException {
-        if (records == null) {
-            records = from.cursor(Bucket.KEY);
-        }
-        return records;
-    }
-
-    private Snapshot file() {
-        var open = file;
-        if (open == null) {
-            open = store.snapshot();
-            file = open;
-        }
-        return open;
-    }
-
-    /// Returns whether an already open backend snapshot may lack records of the cursor's revision.
-    private boolean mayBeCompactedIn(Snapshot open) {
-        return !view.isOf(open) || at < store.view().compactRevision();
-    }
-
-    /// Releases the backend snapshot, or leaves that to the reader if a chunk is being read. Unread key-values are
-    /// discarded.
+    /// Releases the backend snapshot and the index, or leaves that to the reader if a chunk is being read. Unread
+    /// key-values are discarded.
     @Override
     public synchronized void close() {
         closed = true;
-        if (reading) {
-            return;
-        }
-        var held = file;
-        file = null;
-        records = null;
-        if (held != null) {
-            held.close();
-        }
-    }
-
-    /// Thrown if a compaction or a backend replacement happened between taking the view and opening the snapshot.
-    private static final class GoneException extends Exception {
-        private static final long serialVersionUID = 1;
-
-        GoneException() {
-            super("compacted", null, false, false);
+        if (!reading && !released) {
+            released = true;
+            reader.close();
+            view.index().release();
         }
     }
 }

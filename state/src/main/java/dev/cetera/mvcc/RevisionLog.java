@@ -7,32 +7,47 @@ import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Iterates over all changes up to a view's revision, in order: first those in the backend that precede the view's
-/// tail, then the tail. Not thread-safe.
+/// tail, then the tail. It verifies each record, and that none is missing after the compact revision. Not thread-safe.
 ///
-/// The backend snapshot is opened after the view was taken, so there is no gap between the two. A compaction accepted
-/// after the view may have removed older changes; callers that care must check the store's compact revision after
-/// opening the log.
+/// The backend snapshot is opened after the view was retained, so there is no gap between the two. A compaction
+/// accepted after the view may have removed older changes; callers that care must check the store's compact revision
+/// after opening the log.
 final class RevisionLog implements Closeable {
     private final View view;
+    private final RecordVerifier verifier;
     private final Snapshot snapshot;
     private final byte[] from;
+
+    /// The last main revision to read from the backend.
+    private final long lastInBackend;
+
+    /// The first main revision that must be complete in the backend.
+    private final long firstComplete;
+
     private @Nullable Cursor cursor;
-    private boolean started;
+    private @Nullable Revision previous;
     private int nextInTail;
+
     private byte[] key = {};
-    /// The current change if it comes from the tail; null if it comes from the backend.
-    private @Nullable KeyValue tailEvent;
+
+    /// The current change, as the backend or the tail holds it.
+    private KeyValue current = KeyValue.of(new byte[0]);
 
     RevisionLog(View view, Store store, long fromRevision) throws IOException {
         this.view = view;
         var first = Math.max(0, fromRevision);
+        verifier = store.verifier();
         from = Revision.putKey(first, 0);
         nextInTail = view.tail().position(first);
+        lastInBackend = Math.min(view.revision(), view.tail().firstMain() - 1);
         snapshot = store.snapshot();
-        cursor = first < view.tail().firstMain() ? snapshot.cursor(Bucket.KEY) : null;
+        long incomplete = Math.max(store.view().compactRevision(), store.irregularRevision());
+        firstComplete = Math.max(first, Math.clamp(incomplete, 1, Long.MAX_VALUE - 1) + 1);
+        cursor = first <= lastInBackend ? snapshot.cursor(Bucket.KEY) : null;
     }
 
     /// Returns false if the backend was replaced after the view was taken, in which case this log is invalid.
@@ -42,26 +57,41 @@ final class RevisionLog implements Closeable {
 
     /// Advances to the next change. Returns false if there is none up to the view's revision.
     boolean next() throws IOException {
-        if (cursor != null) {
-            var more = started ? cursor.next() : cursor.seek(from);
-            started = true;
-            if (more) {
-                key = cursor.key();
-                tailEvent = null;
-                if (main() < view.tail().firstMain()) {
-                    return main() <= view.revision();
-                }
-            }
-            cursor = null;
+        if (cursor != null && nextInBackend(cursor)) {
+            return true;
         }
+        cursor = null;
         var tail = view.tail();
         if (nextInTail == tail.size()) {
             return false;
         }
         key = tail.revisionKey(nextInTail);
-        tailEvent = tail.kv(nextInTail);
+        current = tail.kv(nextInTail);
         nextInTail++;
         return main() <= view.revision();
+    }
+
+    private boolean nextInBackend(Cursor records) throws IOException {
+        var before = previous;
+        boolean more = before == null ? records.seek(from) : records.next();
+        var found = more ? records.key() : Revision.putKey(lastInBackend + 1, 0);
+        if (!Revision.isKey(found) || Arrays.compareUnsigned(found, before == null ? from : key) < 0) {
+            throw verifier.corrupt("invalid revision in bucket key after revision " + (before == null ? 0 : main()));
+        }
+        var revision = Revision.of(found);
+        if (revision.main() <= lastInBackend) {
+            current = KeyValue.of(records.value());
+            var _ = verifier.verify(view.index(), found, current);
+        }
+        var expected = before == null || before.main() < firstComplete ? new Revision(firstComplete - 1, 0) : before;
+        if (revision.main() >= firstComplete && firstComplete <= lastInBackend && !revision.follows(expected)) {
+            throw revision.main() == expected.main()
+                    ? verifier.missing(expected.main(), expected.sub() + 1)
+                    : verifier.missing(expected.main() + 1, 0);
+        }
+        key = found;
+        previous = revision;
+        return revision.main() <= lastInBackend;
     }
 
     long main() {
@@ -82,28 +112,13 @@ final class RevisionLog implements Closeable {
     }
 
     /// Returns the current change as stored in the backend.
-    KeyValue stored() throws IOException {
-        if (cursor != null) {
-            return KeyValue.of(cursor.value());
-        }
-        var kv = inTail();
-        return isTombstone() ? KeyValue.tombstone(kv.key()) : kv;
+    KeyValue stored() {
+        return cursor == null && isTombstone() ? KeyValue.tombstone(current.key()) : current;
     }
 
     /// Returns the current change as sent in a watch event.
-    KeyValue eventKeyValue() throws IOException {
-        if (cursor == null) {
-            return inTail();
-        }
-        var kv = KeyValue.of(cursor.value());
-        return isTombstone() ? KeyValue.deleted(kv.key(), main()) : kv;
-    }
-
-    private KeyValue inTail() {
-        if (tailEvent == null) {
-            throw new IllegalStateException("not at a change");
-        }
-        return tailEvent;
+    KeyValue eventKeyValue() {
+        return cursor != null && isTombstone() ? KeyValue.deleted(current.key(), main()) : current;
     }
 
     @Override

@@ -1,76 +1,92 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.disk.CorruptionException;
+import dev.cetera.index.IndexDirectory;
+import dev.cetera.index.IndexMaintenance;
+import dev.cetera.index.KeyIndex;
+import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
+import java.io.Closeable;
 import java.io.IOException;
-import java.util.List;
-import java.util.SortedMap;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The MVCC store: every key with its history. One applier writes to it, and any number of readers each see a
 /// point-in-time view.
 ///
 /// State is published through the volatile field [#view]. The applier, its only writer, replaces it when a transaction
-/// ends, a compaction is accepted or memory is reclaimed. Everything else is confined to the applier.
-public final class Store {
+/// ends, a compaction is accepted or memory is reclaimed.
+public final class Store implements Closeable {
     /// A store restored from the backend.
     ///
-    /// @param leases the attached keys by lease ID, in key order
     /// @param unfinished a compaction that had not finished when the member stopped, which the caller must resume;
     ///     or null
-    public record Restored(
-            Store store,
-            SortedMap<Long, List<byte[]>> leases,
-            @Nullable Compaction unfinished) {}
+    public record Restored(Store store, @Nullable Compaction unfinished) {}
 
     private final Backend backend;
     private final StoreLimits limits;
 
-    // State confined to the applier
-    private KeyIndex index;
-    private Tail tail = new Tail();
-    private IndexCompaction indexCompaction;
+    private final IndexDirectory directory;
+    private final Consumer<String> log;
+    private final RecordVerifier verifier;
 
+    /// The indexes of replaced backend files, whose files [#maintain] deletes.
+    private final Queue<IndexMaintenance> replaced = new ConcurrentLinkedQueue<>();
+
+    /// Confined to the applier.
+    private Tail tail = new Tail();
+
+    // Written only by the applier
+    private volatile KeyIndex index;
     private volatile View view;
-    private volatile long indexBytes;
     private volatile CompactionHashes compactionHashes = new CompactionHashes();
 
+    private volatile boolean closed;
+
     @SuppressWarnings("this-escape") // the view only stores the reference
-    Store(Backend backend, StoreLimits limits, KeyIndex index, long revision, long compactRevision) {
+    private Store(Backend backend, StoreLimits limits, IndexDirectory directory, Consumer<String> log, LoadedIndex loaded) {
         this.backend = backend;
         this.limits = limits;
-        this.index = index;
-        indexCompaction = new IndexCompaction(index);
-        indexBytes = index.bytes();
-        view = new View(this, index.root(), tail.slice(), revision, compactRevision);
+        this.directory = directory;
+        this.log = log;
+        this.verifier = new RecordVerifier(backend.path());
+        this.index = attach(loaded);
+        view = new View(this, index.snapshot(), tail.slice(), loaded.revision, loaded.finishedCompaction);
     }
 
-    /// Like [#restore(Backend,StoreLimits)], with the default limits.
+    /// Like [#restore(Backend,StoreLimits,IndexSettings)], with the default limits and the index beside the file.
     public static Restored restore(Backend backend) throws IOException {
-        return restore(backend, StoreLimits.DEFAULTS);
+        return restore(backend, StoreLimits.DEFAULTS, IndexSettings.beside(backend));
     }
 
-    /// Restores the store from the backend. An empty backend gives revision 1 with nothing compacted.
-    public static Restored restore(Backend backend, StoreLimits limits) throws IOException {
-        LoadedIndex loadedIndex;
+    /// Restores the store from the backend and its key index, and rebuilds the index if necessary. An empty backend
+    /// gives revision 1 with nothing compacted. A backend can have only one store at a time.
+    public static Restored restore(Backend backend, StoreLimits limits, IndexSettings settings) throws IOException {
+        var directory = new IndexDirectory(backend.disk(), settings.directory(), limits.index());
+        LoadedIndex loaded;
         try (var snapshot = backend.snapshot()) {
-            loadedIndex = LoadedIndex.of(snapshot, backend.path(), limits);
+            loaded = IndexLoader.open(snapshot, directory, settings.log());
         }
-        var store = new Store(
-                backend, limits, loadedIndex.index(), loadedIndex.revision(), loadedIndex.finishedCompaction());
-        return new Restored(store, loadedIndex.leases(), store.unfinished(loadedIndex));
+        var store = new Store(backend, limits, directory, settings.log(), loaded);
+        return new Restored(store, store.unfinished(loaded));
     }
 
-    private @Nullable Compaction unfinished(LoadedIndex loadedIndex) {
-        return loadedIndex.scheduledCompaction() > loadedIndex.finishedCompaction()
-                ? accept(loadedIndex.scheduledCompaction())
-                : null;
+    private KeyIndex attach(LoadedIndex loaded) {
+        var _ = backend.annotate(backend.generation(), annotation -> annotation.withRecords(loaded.records));
+        loaded.index.attach(backend);
+        return loaded.index;
+    }
+
+    private @Nullable Compaction unfinished(LoadedIndex loaded) {
+        return loaded.scheduledCompaction > loaded.finishedCompaction ? accept(loaded.scheduledCompaction) : null;
     }
 
     // Methods confined to the applier
@@ -89,7 +105,8 @@ public final class Store {
 
     /// Like [#compact(long)], optionally computing a hash.
     ///
-    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it finishes
+    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it finishes, provided that the
+    ///     backend is within [StoreLimits#hashedBytes]
     public Outcome<Compaction> compact(long revision, boolean hashed) {
         if (revision <= view.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
@@ -98,25 +115,33 @@ public final class Store {
             return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
         }
         backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(revision, 0));
-        return new Outcome.Done<>(accept(
-                revision, hashed ? new CompactionHasher(revision, view.compactRevision(), compactionHashes) : null));
+        var hasher = hashed && backend.size() <= limits.hashedBytes()
+                ? new CompactionHasher(revision, view.compactRevision(), compactionHashes)
+                : null;
+        return new Outcome.Done<>(accept(revision, hasher));
+    }
+
+    /// Builds the index of a file that is about to replace the backend.
+    public LoadedIndex index(Snapshot received) throws IOException {
+        return IndexLoader.ofReceived(received, directory, log);
     }
 
     /// Switches to the index of the file that is replacing the backend (see [Backend#replaceBy]). Older views
     /// detect the replacement when they read from the backend.
     ///
     /// @return a compaction that the caller must resume, or null
-    public @Nullable Compaction replaceBy(LoadedIndex loadedIndex) {
+    public @Nullable Compaction replaceBy(LoadedIndex loaded) {
+        var old = index;
         compactionHashes = new CompactionHashes();
-        index = loadedIndex.index();
-        indexBytes = index.bytes();
+        index = attach(loaded);
         tail = new Tail();
-        indexCompaction = new IndexCompaction(index);
         // An unfinished compaction may already have removed records, so the index must never be visible without its
         // compact revision.
-        var compacted = Math.max(loadedIndex.finishedCompaction(), loadedIndex.scheduledCompaction());
-        view = new View(this, index.root(), tail.slice(), loadedIndex.revision(), compacted);
-        return unfinished(loadedIndex);
+        var compacted = Math.max(loaded.finishedCompaction, loaded.scheduledCompaction);
+        view = new View(this, index.snapshot(), tail.slice(), loaded.revision, compacted);
+        old.release();
+        replaced.add(old.maintenance());
+        return unfinished(loaded);
     }
 
     /// Accepts a resumed compaction. It computes no hash, because it may already have removed records.
@@ -125,23 +150,21 @@ public final class Store {
     }
 
     private Compaction accept(long revision, @Nullable CompactionHasher hasher) {
-        var root = index.root();
-        view = new View(this, root, tail.slice(), view.revision(), revision);
-        indexCompaction.begin(revision);
-        return new Compaction(backend, limits, revision, root, hasher);
+        long indexRevision = index.freezeThrough(revision);
+        view = new View(this, index.snapshot(), tail.slice(), view.revision(), revision);
+        return new Compaction(this, backend, revision, indexRevision, hasher);
     }
 
-    /// Frees memory made obsolete by compactions and commits, visiting at most `keys` keys. Each write transaction
-    /// does a little of this work; call this method when the applier is idle.
-    ///
-    /// @return true if there is more to do
-    public boolean tidy(int keys) {
-        var changed = tail.trim(backend.committedRevision());
-        changed |= indexCompaction.step(keys);
-        if (changed) {
-            publish(view.revision());
+    /// Frees the memory and files that commits and [#maintain] have made obsolete. Each write transaction does this
+    /// too; call this method when the applier is idle.
+    public void tidy() {
+        if (!index.refresh(this::republish) && tail.trim(backend.committedRevision())) {
+            republish();
         }
-        return !indexCompaction.isDone();
+    }
+
+    private void republish() {
+        publish(view.revision());
     }
 
     /// Returns the store as the current transaction sees it. Valid until the transaction's next change.
@@ -153,37 +176,65 @@ public final class Store {
         return index;
     }
 
-    /// Records one change in the backend, the tail and the index.
+    /// Records one change, which is already in the index, in the backend and the tail.
     ///
     /// @param stored the backend record
     /// @param event the key-value for watch events, which differs from `stored` only for a tombstone
-    void add(byte[] key, KeyVersion version, KeyValue stored, KeyValue event) {
-        var revisionKey = version.isTombstone()
-                ? Revision.tombstoneKey(version.main, version.sub())
-                : Revision.putKey(version.main, version.sub());
+    void add(KeyVersion version, KeyValue stored, KeyValue event) {
+        var revisionKey = version.tombstone()
+                ? Revision.tombstoneKey(version.main(), version.sub())
+                : Revision.putKey(version.main(), version.sub());
         backend.put(Bucket.KEY, revisionKey, stored.encoded());
-        tail.add(version.main, version.sub(), version.isTombstone(), event);
-        index.put(key, version);
+        tail.add(version.main(), version.sub(), version.tombstone(), event);
     }
 
     void end(long revision) {
         if (revision != view.revision()) {
-            tail.trim(backend.committedRevision());
-            indexCompaction.step(limits.tidiedPerChange());
+            var _ = index.endRevision();
             publish(revision);
+            var _ = index.refresh(this::republish);
         }
     }
 
     private void publish(long revision) {
-        indexBytes = index.bytes();
-        view = new View(this, index.root(), tail.slice(), revision, view.compactRevision());
+        tail.trim(backend.committedRevision());
+        view = new View(this, index.snapshot(), tail.slice(), revision, view.compactRevision());
+    }
+
+    // Methods confined to the thread that runs compactions
+
+    /// Does a bounded amount of work on the files of the index; see [IndexMaintenance#step].
+    ///
+    /// @return false if there was nothing to do
+    /// @throws dev.cetera.disk.CorruptionException if any reader has found a damaged record or index block
+    public boolean maintain() throws IOException {
+        verifier.requireIntact();
+        for (var old = replaced.poll(); old != null; old = replaced.poll()) {
+            old.discard();
+        }
+        return index.maintenance().step();
+    }
+
+    /// Closes the files of the index without writing. The applier and the maintenance must have stopped.
+    @Override
+    public void close() throws IOException {
+        closed = true;
+        index.close();
+        for (var old : replaced) {
+            old.close();
+        }
     }
 
     // Thread-safe methods
 
-    /// Returns the estimated heap usage of the key index; see [IndexSize].
+    /// See [KeyIndex#heapBytes].
     public long indexBytes() {
-        return indexBytes;
+        return index.heapBytes();
+    }
+
+    /// See [KeyIndex#isBehind].
+    public boolean isIndexBehind() {
+        return index.isBehind();
     }
 
     public StoreLimits limits() {
@@ -200,15 +251,21 @@ public final class Store {
         return view;
     }
 
-    /// Returns the number of revisions in the index, which equals that in the backend once all compactions and
-    /// commits have finished. Walks all keys.
-    public long indexed() {
-        var sum = new long[1];
-        view.root().walk(new byte[0], null, (_, newest) -> {
-            sum[0] += newest.depth() + 1;
-            return true;
+    /// Returns the number of readable revisions in the index, which equals that in the backend once all compactions
+    /// and commits have finished. Looks up every one of them.
+    public long indexed() throws IOException {
+        return withView(current -> {
+            long sum = 0;
+            var keys = current.index().changedSince(IndexKeys.of(new byte[0]), IndexKeys.end(null), 0);
+            while (keys.next()) {
+                var version = keys.version();
+                for (; version != null && version.main() > current.compactRevision(); sum++) {
+                    version = current.index().before(keys.key(), version.main(), version.sub());
+                }
+                sum += version != null && (!version.tombstone() || version.main() == current.compactRevision()) ? 1 : 0;
+            }
+            return sum;
         });
-        return sum[0];
     }
 
     /// Returns the number of changes in the in-memory tail, which is 0 once all are committed and [#tidy] has run.
@@ -224,17 +281,73 @@ public final class Store {
         Outcome<T> from(View view) throws IOException;
     }
 
-    /// Reads from the latest view. Retries with a newer view if a concurrent compaction or snapshot installation
-    /// removed data that the view needed.
-    public <T> Outcome<T> read(Reader<T> reader) throws IOException {
+    @FunctionalInterface
+    interface ViewFunction<T extends @Nullable Object> {
+        T apply(View view) throws IOException;
+    }
+
+    /// Calls a function with the latest view, whose index files stay open until it returns.
+    <T extends @Nullable Object> T withView(ViewFunction<T> function) throws IOException {
+        var current = view;
+        while (!current.index().retain()) {
+            if (closed) {
+                throw new IOException("the store is closed");
+            }
+            current = view;
+        }
+        try {
+            return function.apply(current);
+        } finally {
+            current.index().release();
+        }
+    }
+
+    /// Like [#withView], but repeats the call until it returns a result.
+    private <T> T untilDone(ViewFunction<@Nullable T> attempt) throws IOException {
         while (true) {
-            var current = view;
-            var result = reader.from(current);
-            boolean compacted = result instanceof Outcome.Refused<T>(var reason) && reason == Refusal.COMPACTED;
-            if (!compacted || !current.isOvertaken()) {
+            var result = withView(attempt);
+            if (result != null) {
                 return result;
             }
         }
+    }
+
+    /// Reads from the latest view. Retries with a newer view if a concurrent compaction or snapshot installation
+    /// removed data that the view needed.
+    public <T> Outcome<T> read(Reader<T> reader) throws IOException {
+        return untilDone(current -> {
+            var result = reader.from(current);
+            boolean compacted = result instanceof Outcome.Refused<T>(var reason) && reason == Refusal.COMPACTED;
+            return compacted && current.isOvertaken() ? null : result;
+        });
+    }
+
+    /// Returns the size of a range, in logarithmic time and without reading the backend.
+    ///
+    /// @param end as in [RangeQuery]
+    public RangeSize size(byte[] key, byte[] end) throws IOException {
+        return withView(current -> current.count(key, RangeQuery.exclusiveEnd(key, end), current.revision()));
+    }
+
+    /// Returns the version of a key that precedes the given one, for an event's `prev_kv`. Returns null if there
+    /// was none or it is compacted.
+    public @Nullable KeyValue before(KeyValue kv) throws IOException {
+        Optional<KeyValue> result = untilDone(current -> {
+            var found = current.before(kv);
+            return found != null || current.isCurrent() ? Optional.ofNullable(found) : null;
+        });
+        return result.orElse(null);
+    }
+
+    /// Returns the first revision at or after `from` that changes a key in the range, or the store's revision plus
+    /// one if there is none. Uses only the index, which has all changes from the compact revision on, including
+    /// deletions.
+    ///
+    /// @param end as in [RangeQuery]
+    /// @param most the maximum number of keys to visit; if there are more, or `from` is compacted, the result is
+    ///     `from`
+    public long firstChange(byte[] key, byte[] end, long from, int most) throws IOException {
+        return withView(current -> current.firstChange(key, end, from, most));
     }
 
     /// Like [View#range], on the latest view.
@@ -254,13 +367,10 @@ public final class Store {
     /// it is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an
     /// empty result.
     public Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException {
-        while (true) {
-            var current = view;
+        return untilDone(current -> {
             var result = history(current, fromRevision, maxRevisions, maxBytes);
-            if (current.isCurrent()) {
-                return result;
-            }
-        }
+            return current.isCurrent() ? result : null;
+        });
     }
 
     /// Reads the history from one view. The result is invalid if the view is no longer current afterward.
@@ -269,12 +379,12 @@ public final class Store {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         var historyBuilder = new HistoryBuilder(current.revision(), maxRevisions, maxBytes);
-        try (var log = new RevisionLog(current, this, fromRevision)) {
+        try (var changes = new RevisionLog(current, this, fromRevision)) {
             // A compaction accepted after the view was taken may have removed records before the log was opened.
             if (fromRevision < view.compactRevision()) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            while (log.isOf(current) && log.next() && historyBuilder.add(log)) {}
+            while (changes.isOf(current) && changes.next() && historyBuilder.add(changes)) {}
         }
         return new Outcome.Done<>(historyBuilder.history());
     }
@@ -290,8 +400,7 @@ public final class Store {
     ///
     /// @param atCompacted whether those rules apply; `revision` may then be the compact revision itself
     public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
-        while (true) {
-            var current = view;
+        return untilDone(current -> {
             var at = revision == 0 ? current.revision() : revision;
             if (at > current.revision()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
@@ -299,13 +408,13 @@ public final class Store {
             if (revision > 0 && (atCompacted ? at < current.compactRevision() : at <= current.compactRevision())) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            try (var log = new RevisionLog(current, this, 0)) {
+            try (var changes = new RevisionLog(current, this, 0)) {
                 // A compaction accepted after the view was taken may already have removed records that must be hashed.
-                if (log.isOf(current) && view.compactRevision() == current.compactRevision()) {
-                    return new Outcome.Done<>(KvHash.over(log, current, at, atCompacted));
-                }
+                return changes.isOf(current) && view.compactRevision() == current.compactRevision()
+                        ? new Outcome.Done<>(KvHash.over(changes, current, at, atCompacted))
+                        : null;
             }
-        }
+        });
     }
 
     /// Returns the generation of the backend that the latest view belongs to.
@@ -317,7 +426,11 @@ public final class Store {
         return backend.snapshot();
     }
 
-    CorruptionException missing(long main, long sub) {
-        return new CorruptionException(backend.path(), -1, "revision " + main + "_" + sub + " is missing");
+    RecordVerifier verifier() {
+        return verifier;
+    }
+
+    long irregularRevision() {
+        return index.maintenance().irregularRevision();
     }
 }

@@ -1,33 +1,35 @@
 package dev.cetera.mvcc;
 
-/// The batch and node sizes of a [Store]. They do not affect results. Immutable.
+import dev.cetera.index.IndexLimits;
+
+/// The batch and node sizes of a [Store]. Immutable.
 ///
-/// @param fanout the maximum number of keys in an index leaf and of children in a branch; at least 6, or sparse
-///     siblings would never be merged
-/// @param lookAhead the number of versions that a [RangeCursor] fetches from the index at a time
-/// @param tidiedPerChange the number of index keys that each write transaction compacts
 /// @param compactedRevisions the number of revisions that a [Compaction] scans in one step, which is one bolt
 ///     transaction of a few milliseconds
-/// @param compactedBytes the record bytes that one step scans, since a bolt transaction keeps modified leaves in
+/// @param compactedBytes the bytes that one step scans and rewrites, since a bolt transaction keeps modified leaves in
 ///     memory, including their values
 /// @param listedBytes the size up to which a range is served from memory; a larger one is read again in chunks
+/// @param hashedBytes the backend size up to which a compaction computes etcd's hash, which scans the whole backend
 public record StoreLimits(
-        int fanout, int lookAhead, int tidiedPerChange, int compactedRevisions, long compactedBytes, long listedBytes) {
-    /// The fanout keeps the path that each put copies small, and still fits a million keys in five levels.
-    public static final StoreLimits DEFAULTS = new StoreLimits(32, 64, 64, 10_000, 16 << 20, 256 << 10);
+        IndexLimits index, int compactedRevisions, long compactedBytes, long listedBytes, long hashedBytes) {
+    public static final StoreLimits DEFAULTS =
+            new StoreLimits(IndexLimits.DEFAULTS, 10_000, 16 << 20, 256 << 10, 16 << 20);
 
     public StoreLimits {
-        if (fanout < 6
-                || lookAhead < 1
-                || tidiedPerChange < 1
-                || compactedRevisions < 1
-                || compactedBytes < 1
-                || listedBytes < 0) {
+        if (compactedRevisions < 1 || compactedBytes < 1 || listedBytes < 0) {
             throw new IllegalArgumentException("store limits are too small");
         }
     }
 
+    public StoreLimits withIndex(IndexLimits other) {
+        return new StoreLimits(other, compactedRevisions, compactedBytes, listedBytes, hashedBytes);
+    }
+
     public StoreLimits withCompactedRevisions(int revisions) {
-        return new StoreLimits(fanout, lookAhead, tidiedPerChange, revisions, compactedBytes, listedBytes);
+        return new StoreLimits(index, revisions, compactedBytes, listedBytes, hashedBytes);
+    }
+
+    public StoreLimits withHashedBytes(long bytes) {
+        return new StoreLimits(index, compactedRevisions, compactedBytes, listedBytes, bytes);
     }
 }

@@ -1,22 +1,21 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.bolt.Cursor;
-import dev.cetera.schema.Bucket;
+import dev.cetera.index.IndexSnapshot;
+import dev.cetera.index.KeyCursor;
+import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.KeyValue;
-import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A point-in-time view of the store. Immutable, and free to take or drop. It does not block compaction: reads of data
-/// compacted after the view was taken eventually fail with [Refusal#COMPACTED].
+/// compacted after the view was taken eventually fail with [Refusal#COMPACTED], and so do all reads once the index has closed
+/// its files. [Store#read] prevents the latter, and retries after the former.
 ///
-/// Reads are complete and atomic for the following reasons. The index root, the tail and both revisions are published
+/// Reads are complete and atomic for the following reasons. The index, the tail and both revisions are published
 /// together, after the transaction has ended. A key-value leaves the tail of later views only once it is committed, and
 /// a reader opens its backend snapshot after taking the view, so any revision that is in the index but not in the tail
 /// was committed before the snapshot. If the snapshot lacks it, a compaction has removed it. That compaction was
@@ -29,15 +28,15 @@ public final class View {
     private static final byte[] NONE = {};
 
     private final Store store;
-    private final KeyIndex.Root root;
+    private final IndexSnapshot index;
     private final Tail.Slice tail;
     private final long revision;
     private final long compactRevision;
     private final long generation;
 
-    View(Store store, KeyIndex.Root root, Tail.Slice tail, long revision, long compactRevision) {
+    View(Store store, IndexSnapshot index, Tail.Slice tail, long revision, long compactRevision) {
         this.store = store;
-        this.root = root;
+        this.index = index;
         this.tail = tail;
         this.revision = revision;
         this.compactRevision = compactRevision;
@@ -50,9 +49,10 @@ public final class View {
         return generation == store.generation();
     }
 
-    /// Returns whether a compaction or a backend replacement may have removed data that this view refers to.
+    /// Returns whether a compaction, an index merge or a backend replacement may have removed data that this view
+    /// refers to.
     public boolean isOvertaken() {
-        return store.view().compactRevision > revision || !isCurrent();
+        return store.view().compactRevision > revision || !isCurrent() || index.isReleased();
     }
 
     boolean isOf(Snapshot snapshot) {
@@ -90,77 +90,98 @@ public final class View {
         if (refusal != null) {
             return new Outcome.Refused<>(refusal);
         }
-        var first = query.key();
-        var end = query.exclusiveEnd();
-        var most = query.maxKeyValues();
-        var found = new ArrayList<KeyVersion>();
-        long count;
-        if (query.isOneKey()) {
-            var version = liveAt(root.get(first), at);
-            count = version == null ? 0 : 1;
-            if (version != null && most > 0) {
-                found.add(version);
-            }
-        } else if (at == revision) {
-            count = count(first, end, at);
-            collect(first, end, at, Math.min(count, most), found);
-        } else {
-            count = collect(first, end, at, most, found);
-        }
-        if (query.want() == RangeQuery.Projection.NUMBERS) {
-            emitMetadata(found, taker);
-        } else if (!fetch(found, at, taker)) {
+        if (!index.retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        return new Outcome.Done<>(new RangeSummary(count, revision));
+        try (var reader = new RecordReader(store, this, at)) {
+            long count = read(query, at, reader, taker);
+            return new Outcome.Done<>(new RangeSummary(count, revision));
+        } catch (RecordReader.GoneException _) {
+            return new Outcome.Refused<>(Refusal.COMPACTED);
+        } finally {
+            index.release();
+        }
     }
 
-    /// Returns the number of keys in a range, in O(log n) and without reading the backend.
-    ///
-    /// @param end as in [RangeQuery]
-    public long count(byte[] key, byte[] end) {
-        return count(key, RangeQuery.exclusiveEnd(key, end), revision);
+    /// Returns the number of keys in the range.
+    private long read(RangeQuery query, long at, RecordReader reader, Predicate<KeyValue> taker)
+            throws IOException, RecordReader.GoneException {
+        long most = query.maxKeyValues();
+        if (query.isOneKey()) {
+            var version = liveAt(query.key(), at);
+            if (version != null && most > 0) {
+                var _ = taker.test(project(query, version, reader));
+            }
+            return version == null ? 0 : 1;
+        }
+        if (most > 0) {
+            var live = live(query.key(), query.exclusiveEnd(), at);
+            long taken = 0;
+            do {
+                if (!live.next()) {
+                    return taken;
+                }
+            } while (taker.test(project(query, live.version(), reader)) && ++taken < most);
+        }
+        return count(query.key(), query.exclusiveEnd(), at).keys();
     }
 
-    /// Returns the version of a key that precedes the given one, for an event's `prev_kv`. Returns null if there
-    /// was none, it is compacted, or this view is no longer current.
-    public @Nullable KeyValue before(KeyValue kv) throws IOException {
+    private static KeyValue project(RangeQuery query, KeyVersion version, RecordReader reader)
+            throws IOException, RecordReader.GoneException {
+        return query.want() == RangeQuery.Projection.NUMBERS
+                ? KeyValue.put(NONE, version.createRevision(), version.main(), version.version(), NONE, 0)
+                : reader.read(version);
+    }
+
+    // The following methods require the applier's thread, or a view from Store.withView.
+
+    /// See [Store#before]. Returns null also if this view is no longer current.
+    @Nullable
+    KeyValue before(KeyValue kv) throws IOException {
         var at = kv.modRevision() - 1;
-        var version = at < compactRevision ? null : liveAt(root.get(kv.key()), at);
-        if (version == null) {
+        var version = at < compactRevision ? null : liveAt(kv.key(), at);
+        try (var reader = new RecordReader(store, this, at)) {
+            return version == null ? null : reader.read(version);
+        } catch (RecordReader.GoneException _) {
             return null;
         }
-        return fetch(version, at);
     }
 
-    /// Returns the first revision at or after `from` that changes a key in the range, or this view's revision plus
-    /// one if there is none. Uses only the index, which has all changes from the compact revision on, including
-    /// deletions.
-    ///
-    /// @param end as in [RangeQuery]
-    /// @param most the maximum number of keys to visit; if there are more, or `from` is compacted, the result is
-    ///     `from`
-    public long firstChange(byte[] key, byte[] end, long from, int most) {
+    /// See [Store#firstChange].
+    long firstChange(byte[] key, byte[] end, long from, int most) throws IOException {
         if (from < compactRevision) {
             return from;
         }
-        long[] first = {revision + 1};
-        int[] seen = {0};
-        walk(key, RangeQuery.exclusiveEnd(key, end), (_, newest) -> {
-            var change = newest.since(from);
-            if (++seen[0] > most) {
-                first[0] = from;
-            } else if (change != null) {
-                first[0] = Math.min(first[0], change.main);
+        long first = revision + 1;
+        var keys = index.changedSince(IndexKeys.of(key), IndexKeys.end(RangeQuery.exclusiveEnd(key, end)), from);
+        for (int seen = 1; first > from && keys.next(); seen++) {
+            if (seen > most) {
+                return from;
             }
-            return first[0] > from;
-        });
-        return first[0];
+            if (keys.version().main() >= from) {
+                first = firstChange(keys.key(), from, first);
+            }
+        }
+        return first;
     }
 
-    /// Returns the index as of this view.
-    KeyIndex.Root root() {
-        return root;
+    /// Returns the first revision in `[from, limit)` that changes a key, or `limit`, by binary search.
+    private long firstChange(byte[] indexKey, long from, long limit) throws IOException {
+        long low = from;
+        long found = limit;
+        for (long probe = limit - 1; low < found; probe = (low + found - 1) >>> 1) {
+            var version = index.asOf(indexKey, probe);
+            if (version != null && version.main() >= from) {
+                found = version.main();
+            } else {
+                low = probe + 1;
+            }
+        }
+        return found;
+    }
+
+    IndexSnapshot index() {
+        return index;
     }
 
     Tail.Slice tail() {
@@ -170,36 +191,28 @@ public final class View {
     /// Returns the current version of a key, or null if it does not exist.
     @Nullable
     KeyValue get(byte[] key) throws IOException {
-        var version = liveAt(root.get(key), revision);
-        if (version == null) {
-            return null;
-        }
-        var kv = fetch(version, revision);
-        if (kv == null) {
-            throw new IllegalStateException("revision " + version.main + " is compacted, but was not superseded");
-        }
-        return kv;
-    }
-
-    static @Nullable KeyVersion liveAt(@Nullable KeyVersion newest, long at) {
-        var version = newest == null ? null : newest.asOf(at);
-        return version == null || version.isTombstone() ? null : version;
-    }
-
-    /// Visits the keys of a range in order, as of this view.
-    void walk(byte[] first, byte @Nullable [] end, KeyIndex.Visitor visitor) {
-        if (end == null || Arrays.compareUnsigned(first, end) < 0) {
-            root.walk(first, end, visitor);
+        var version = liveAt(key, revision);
+        try (var reader = new RecordReader(store, this, revision)) {
+            return version == null ? null : reader.read(version);
+        } catch (RecordReader.GoneException impossible) {
+            throw new IllegalStateException("a key's current version is compacted", impossible);
         }
     }
 
-    /// Visits, in order, the keys of a range that are live at a revision. May also visit some that are not.
-    void walkLive(byte[] first, byte @Nullable [] end, long at, KeyIndex.Visitor visitor) {
-        if (at != revision) {
-            walk(first, end, visitor);
-        } else if (end == null || Arrays.compareUnsigned(first, end) < 0) {
-            root.walkLive(first, end, visitor);
-        }
+    /// Returns the version that a key has at a revision, or null if it does not exist then.
+    @Nullable
+    KeyVersion liveAt(byte[] key, long at) throws IOException {
+        return IndexKeys.live(index.asOf(IndexKeys.of(key), at));
+    }
+
+    /// Returns a cursor over the keys of a range that are live at a revision. A null `end` is unbounded.
+    KeyCursor live(byte[] first, byte @Nullable [] end, long at) {
+        return index.live(IndexKeys.of(first), IndexKeys.end(end), at);
+    }
+
+    /// Counts the keys of a range that are live at a revision.
+    RangeSize count(byte[] first, byte @Nullable [] end, long at) throws IOException {
+        return RangeSize.of(index.count(IndexKeys.of(first), IndexKeys.end(end), at), IndexKeys.KEY_PREFIX_BYTES);
     }
 
     /// Returns the error for a read at a revision, or null if it is readable.
@@ -209,85 +222,5 @@ public final class View {
             return Refusal.FUTURE_REVISION;
         }
         return at < compactRevision ? Refusal.COMPACTED : null;
-    }
-
-    /// Counts the keys of a range that are live at a revision.
-    long count(byte[] first, byte @Nullable [] end, long at) {
-        return at == revision ? root.countLive(first, end) : collect(first, end, at, 0, new ArrayList<>());
-    }
-
-    /// Returns a version's key-value from the tail, or null if only the backend has it.
-    @Nullable
-    KeyValue inTail(KeyVersion version) {
-        return version.main >= tail.firstMain() ? tail.find(version.main, version.sub()) : null;
-    }
-
-    /// Collects the first `most` versions that are live at a revision, and returns the count of live keys visited.
-    /// At the view's own revision it stops early, because the index provides the count.
-    private long collect(byte[] first, byte @Nullable [] end, long at, long most, List<KeyVersion> into) {
-        var count = new long[1];
-        if (at == revision && most == 0) {
-            return 0;
-        }
-        walkLive(first, end, at, (_, newest) -> {
-            var version = liveAt(newest, at);
-            if (version != null) {
-                count[0]++;
-                if (into.size() < most) {
-                    into.add(version);
-                }
-            }
-            return at != revision || into.size() < most;
-        });
-        return count[0];
-    }
-
-    private static void emitMetadata(List<KeyVersion> versions, Predicate<KeyValue> consumer) {
-        for (var version : versions) {
-            var numbers = KeyValue.put(NONE, version.createRevision(), version.main, version.version(), NONE, 0);
-            if (!consumer.test(numbers)) {
-                return;
-            }
-        }
-    }
-
-    private @Nullable KeyValue fetch(KeyVersion version, long at) throws IOException {
-        var kvs = new ArrayList<KeyValue>(1);
-        return fetch(List.of(version), at, kvs::add) ? kvs.getFirst() : null;
-    }
-
-    /// Passes the key-values of these versions to the consumer. Returns false if a compaction or a backend
-    /// replacement intervened.
-    private boolean fetch(List<KeyVersion> versions, long at, Predicate<KeyValue> consumer) throws IOException {
-        Snapshot snapshot = null;
-        Cursor records = null;
-        try {
-            for (var version : versions) {
-                var kv = inTail(version);
-                if (kv == null) {
-                    snapshot = snapshot == null ? store.snapshot() : snapshot;
-                    if (!isOf(snapshot)) {
-                        return false;
-                    }
-                    records = records == null ? snapshot.cursor(Bucket.KEY) : records;
-                    var bytes = records.get(Revision.putKey(version.main, version.sub()));
-                    if (bytes == null) {
-                        if (at < store.view().compactRevision) {
-                            return false;
-                        }
-                        throw store.missing(version.main, version.sub());
-                    }
-                    kv = KeyValue.of(bytes);
-                }
-                if (!consumer.test(kv)) {
-                    return true;
-                }
-            }
-        } finally {
-            if (snapshot != null) {
-                snapshot.close();
-            }
-        }
-        return true;
     }
 }

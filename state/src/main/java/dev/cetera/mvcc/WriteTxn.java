@@ -1,6 +1,8 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,45 +45,51 @@ public final class WriteTxn {
     /// Puts a key. The arrays must not be modified afterward.
     ///
     /// @param lease 0 for none
-    /// @return whether the previous version of the key had a lease
-    public boolean put(byte[] key, byte[] value, long lease) {
-        var old = store.index().get(key);
+    public void put(byte[] key, byte[] value, long lease) throws IOException {
         var main = startRevision + 1;
-        var sub = events.size();
-        var alive = old == null || old.isTombstone() ? null : old;
+        var indexKey = IndexKeys.of(key);
+        var alive = IndexKeys.live(store.index().peek().asOf(indexKey, main));
         var createRevision = alive == null ? main : alive.createRevision();
         var version = alive == null ? 1 : alive.version() + 1;
         var kv = KeyValue.put(key, createRevision, main, version, value, lease);
-        store.add(
-                key, KeyVersion.put(main, sub, createRevision, version, lease != 0, kv.encoded().length, old), kv, kv);
-        events.add(new Event(Event.Type.PUT, kv));
-        return old != null && old.isLeased();
+        add(indexKey, alive, kv, new Event(Event.Type.PUT, kv));
     }
 
     /// Deletes the keys of a range, with `end` as in [RangeQuery]. Writes one tombstone for each, in key order.
-    public List<DeletedKey> deleteRange(byte[] key, byte[] end) {
-        record Found(byte[] key, KeyVersion newest) {}
+    ///
+    /// @return the number of deleted keys
+    public int deleteRange(byte[] key, byte[] end) throws IOException {
+        record Found(byte[] indexKey, KeyVersion version) {}
         var found = new ArrayList<Found>();
         var view = store.peek(revision());
-        view.walk(key, RangeQuery.exclusiveEnd(key, end), (each, newest) -> {
-            if (!newest.isTombstone()) {
-                found.add(new Found(each, newest));
+        if (end.length == 0) {
+            var version = view.liveAt(key, revision());
+            if (version != null) {
+                found.add(new Found(IndexKeys.of(key), version));
             }
-            return true;
-        });
-        var deleted = new ArrayList<DeletedKey>(found.size());
-        for (var each : found) {
-            deleted.add(new DeletedKey(each.key, each.newest.isLeased()));
-            var main = startRevision + 1;
-            var event = KeyValue.deleted(each.key, main);
-            store.add(
-                    each.key,
-                    KeyVersion.tombstone(main, events.size(), each.newest),
-                    KeyValue.tombstone(each.key),
-                    event);
-            events.add(new Event(Event.Type.DELETE, event));
+        } else {
+            var live = view.live(key, RangeQuery.exclusiveEnd(key, end), revision());
+            while (live.next()) {
+                found.add(new Found(live.key(), live.version()));
+            }
         }
-        return deleted;
+        for (var each : found) {
+            var deleted = IndexKeys.strip(each.indexKey, IndexKeys.KEY_PREFIX_BYTES);
+            var event = new Event(Event.Type.DELETE, KeyValue.deleted(deleted, startRevision + 1));
+            add(each.indexKey, each.version, KeyValue.tombstone(deleted), event);
+        }
+        return found.size();
+    }
+
+    private void add(byte[] indexKey, @Nullable KeyVersion alive, KeyValue stored, Event event) {
+        var sub = events.size();
+        if (sub > Revision.MAX_SUB) {
+            throw new IllegalStateException("a transaction with more than " + Revision.MAX_SUB + " changes");
+        }
+        boolean tombstone = event.type() == Event.Type.DELETE;
+        var version = IndexKeys.add(store.index(), indexKey, startRevision + 1, sub, tombstone, stored, alive);
+        store.add(version, stored, event.kv());
+        events.add(event);
     }
 
     /// Publishes the changes to readers atomically and returns them. If there are none, the store is unchanged.

@@ -9,35 +9,41 @@ import org.jspecify.annotations.Nullable;
 /// presence proves that the checksums and the key index describe this exact commit. Immutable.
 ///
 /// ```
-/// version u8 | rows u64 | plain sum u64 | weighted sum u64 | index checkpoint
+/// version u8 | rows u64 | records 2 x u64 | unindexed 2 x u64 | index checkpoint
 /// ```
 ///
 /// @param rows the sum of the checksums of all rows outside [Bucket#KEY]
+/// @param records the checksum of all records of [Bucket#KEY]; see [#hasRecordSums]
 /// @param unindexed the checksum of the records that are newer than the index checkpoint
 /// @param checkpoint the key index's description of its files; empty if it has none
-public record Annotation(long rows, RecordSums unindexed, ByteString checkpoint) {
-    private static final byte VERSION = 1;
-    private static final int HEADER_BYTES = 1 + 3 * Long.BYTES;
+public record Annotation(long rows, RecordSums records, RecordSums unindexed, ByteString checkpoint) {
+    private static final byte VERSION = 2;
+    private static final int HEADER_BYTES = 1 + 5 * Long.BYTES;
+
+    /// Returns whether the records have checksums, which they get when they are first indexed.
+    public boolean hasRecordSums() {
+        return !checkpoint.isEmpty();
+    }
 
     /// Returns the annotation with another index checkpoint.
     public Annotation withCheckpoint(ByteString newCheckpoint, RecordSums newUnindexed) {
-        return new Annotation(rows, newUnindexed, newCheckpoint);
+        return new Annotation(rows, records, newUnindexed, newCheckpoint);
+    }
+
+    public Annotation withRecords(RecordSums newRecords) {
+        return new Annotation(rows, newRecords, unindexed, checkpoint);
     }
 
     /// Accounts for a new record of [Bucket#KEY].
     Annotation withRecord(byte[] revisionKey, byte[] record) {
-        var sums = unindexed.plus(
-                Revision.mainOf(revisionKey),
-                Revision.subOf(revisionKey),
-                Revision.isTombstone(revisionKey),
-                RecordSums.checksum(record));
-        return new Annotation(rows, sums, checkpoint);
+        var added = RecordSums.EMPTY.plus(revisionKey, record);
+        return new Annotation(rows, records.plus(added), unindexed.plus(added), checkpoint);
     }
 
     /// Accounts for a change in another bucket. A null value is an absent row.
     Annotation withRow(Bucket bucket, byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
-        return new Annotation(
-                rows - rowChecksum(bucket, key, before) + rowChecksum(bucket, key, after), unindexed, checkpoint);
+        long sum = rows - rowChecksum(bucket, key, before) + rowChecksum(bucket, key, after);
+        return new Annotation(sum, records, unindexed, checkpoint);
     }
 
     static long rowChecksum(Bucket bucket, byte[] key, byte @Nullable [] value) {
@@ -55,6 +61,8 @@ public record Annotation(long rows, RecordSums unindexed, ByteString checkpoint)
         return ByteBuffer.allocate(HEADER_BYTES + checkpoint.size())
                 .put(VERSION)
                 .putLong(rows)
+                .putLong(records.plain())
+                .putLong(records.weighted())
                 .putLong(unindexed.plain())
                 .putLong(unindexed.weighted())
                 .put(checkpoint.asReadOnlyByteBuffer())
@@ -67,6 +75,9 @@ public record Annotation(long rows, RecordSums unindexed, ByteString checkpoint)
             return null;
         }
         return new Annotation(
-                bytes.getLong(), new RecordSums(bytes.getLong(), bytes.getLong()), ByteString.copyFrom(bytes));
+                bytes.getLong(),
+                new RecordSums(bytes.getLong(), bytes.getLong()),
+                new RecordSums(bytes.getLong(), bytes.getLong()),
+                ByteString.copyFrom(bytes));
     }
 }

@@ -323,8 +323,10 @@ public final class Backend implements Closeable {
     /// already be committed. The last batch also records the finished compact revision.
     ///
     /// @param readIn the generation of the file in which they were found
+    /// @param removed the checksum of these records
     /// @return false, without changing anything, if that file was replaced or is being defragmented
-    public boolean purge(long readIn, List<byte[]> revisionKeys, @Nullable Revision finished) throws IOException {
+    public boolean purge(long readIn, List<byte[]> revisionKeys, RecordSums removed, @Nullable Revision finished)
+            throws IOException {
         if (revisionKeys.isEmpty() && finished == null) {
             return readIn == generation;
         }
@@ -333,21 +335,21 @@ public final class Backend implements Closeable {
             if (readIn != generation || defragmenting) {
                 return false;
             }
-            purge(revisionKeys, finished);
+            purge(revisionKeys, removed, finished);
             return true;
         } finally {
             commitLock.unlock();
         }
     }
 
-    private void purge(List<byte[]> revisionKeys, @Nullable Revision finished) throws IOException {
+    private void purge(List<byte[]> revisionKeys, RecordSums removed, @Nullable Revision finished) throws IOException {
         try (var tx = write()) {
             var revisions = tx.createBucket(Bucket.KEY.bytes());
             revisions.setFillPercent(ASCENDING_FILL);
             for (var key : revisionKeys) {
                 revisions.delete(key);
             }
-            var result = annotation;
+            var result = annotation.withRecords(annotation.records().minus(removed));
             if (finished != null) {
                 var change = new Change(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), finished.key());
                 result = write(tx.createBucket(Bucket.META.bytes()), change, result);

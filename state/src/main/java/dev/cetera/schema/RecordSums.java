@@ -1,5 +1,6 @@
 package dev.cetera.schema;
 
+import java.math.BigInteger;
 import java.util.zip.CRC32C;
 
 /// An order-independent checksum over a set of records of [Bucket#KEY]. If exactly one record differs between two sets,
@@ -25,19 +26,37 @@ public record RecordSums(long plain, long weighted) {
         return new RecordSums(plain + term, weighted + term * main);
     }
 
+    RecordSums plus(byte[] revisionKey, byte[] record) {
+        return plus(
+                Revision.mainOf(revisionKey),
+                Revision.subOf(revisionKey),
+                Revision.isTombstone(revisionKey),
+                checksum(record));
+    }
+
+    public RecordSums plus(RecordSums others) {
+        return new RecordSums(plain + others.plain, weighted + others.weighted);
+    }
+
     public RecordSums minus(RecordSums subset) {
         return new RecordSums(plain - subset.plain, weighted - subset.weighted);
     }
 
-    /// Returns the main revision in `[first, last]` at which one changed record explains the difference between the two
-    /// sums, or -1 if there is none.
-    public long differingRevision(RecordSums other, long first, long last) {
+    /// Returns the main revision up to `last` at which one changed record explains the difference between the two sums,
+    /// or -1 if there is none.
+    long differingRevision(RecordSums other, long last) {
         var difference = minus(other);
-        for (long main = first; main <= last && difference.plain != 0; main++) {
-            if (difference.plain * main == difference.weighted) {
-                return main;
-            }
+        if (difference.plain == 0) {
+            return -1;
         }
-        return -1;
+        // Solves plain * main = weighted modulo 2^64.
+        int zeros = Long.numberOfTrailingZeros(difference.plain);
+        var modulus = BigInteger.ONE.shiftLeft(Long.SIZE - zeros);
+        long main = BigInteger.valueOf(difference.plain >> zeros)
+                .modInverse(modulus)
+                .multiply(BigInteger.valueOf(difference.weighted >> zeros))
+                .mod(modulus)
+                .longValue();
+        return main >= 0 && main <= last && difference.plain * main == difference.weighted ? main : -1;
     }
 }

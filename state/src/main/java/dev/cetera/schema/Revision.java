@@ -61,6 +61,11 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
         return key.length == TOMBSTONE_LENGTH;
     }
 
+    /// Returns whether this revision can come directly after another in a history without gaps.
+    public boolean follows(Revision previous) {
+        return main == previous.main ? sub == previous.sub + 1 : main == previous.main + 1 && sub == 0;
+    }
+
     @Override
     public int compareTo(Revision other) {
         var byMain = Long.compare(main, other.main);

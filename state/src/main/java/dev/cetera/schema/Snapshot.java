@@ -69,6 +69,18 @@ public final class Snapshot implements Closeable {
         return index;
     }
 
+    /// Returns the main revision of the last record, or 0 if there is none.
+    public long lastRevision() throws IOException {
+        var cursor = cursor(Bucket.KEY);
+        if (!cursor.last()) {
+            return 0;
+        }
+        if (!Revision.isKey(cursor.key())) {
+            throw corrupt("invalid revision in bucket key");
+        }
+        return Revision.mainOf(cursor.key());
+    }
+
     /// Returns the main revision stored under a compaction meta key, or -1 if there is none.
     ///
     /// @throws CorruptionException if the value is not a revision key
@@ -111,7 +123,7 @@ public final class Snapshot implements Closeable {
             throw corrupt("checksum mismatch in the leases, users, roles, members, alarms or metadata: expected "
                     + Long.toHexString(stored.rows()) + ", found " + Long.toHexString(rows));
         }
-        return stored != null ? stored : new Annotation(rows, RecordSums.EMPTY, ByteString.EMPTY);
+        return stored != null ? stored : new Annotation(rows, RecordSums.EMPTY, RecordSums.EMPTY, ByteString.EMPTY);
     }
 
     /// Returns an exception that names this file.

@@ -122,7 +122,7 @@ public final class CatchUp {
 
     /// Returns the last revision before the first one that may affect any group. Not worth calling for revisions in
     /// the ring, which are just as fast to read.
-    private long lastSkippableRevision() {
+    private long lastSkippableRevision() throws IOException {
         int keys = limits.pageKeys() / groups.size();
         long change = to + 1;
         for (var group : groups) {

@@ -15,8 +15,8 @@ public interface HistorySource {
     /// See [Store#history].
     Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException;
 
-    /// Like [dev.cetera.mvcc.View#firstChange], on the latest view.
-    long firstChange(KeyRange range, long fromRevision, int mostKeys);
+    /// See [Store#firstChange].
+    long firstChange(KeyRange range, long fromRevision, int mostKeys) throws IOException;
 
     /// Returns the version of a key that precedes the given one; null if there was none or it is compacted.
     @Nullable
@@ -35,19 +35,13 @@ public interface HistorySource {
             }
 
             @Override
-            public long firstChange(KeyRange range, long fromRevision, int mostKeys) {
-                return store.view().firstChange(range.key(), range.rangeEnd(), fromRevision, mostKeys);
+            public long firstChange(KeyRange range, long fromRevision, int mostKeys) throws IOException {
+                return store.firstChange(range.key(), range.rangeEnd(), fromRevision, mostKeys);
             }
 
             @Override
             public @Nullable KeyValue before(KeyValue kv) throws IOException {
-                while (true) {
-                    var view = store.view();
-                    var found = view.before(kv);
-                    if (found != null || view.isCurrent()) {
-                        return found;
-                    }
-                }
+                return store.before(kv);
             }
         };
     }

@@ -40,6 +40,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
+import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -101,17 +102,45 @@ class StateMachineTest {
         machine.entry(grant(8, 60));
         machine.entry(ask(put("a", "1").setLease(7)));
         machine.entry(ask(put("a", "2").setIgnoreLease(true)));
-        assertThat(machine.state.leases().leaseOf("a".getBytes(StandardCharsets.UTF_8)))
-                .isEqualTo(7);
+        assertThat(leasesOf("a")).containsExactly(7L);
 
         machine.entry(ask(put("a", "").setIgnoreValue(true).setLease(8)));
-        assertThat(machine.state.leases().leaseOf("a".getBytes(StandardCharsets.UTF_8)))
-                .isEqualTo(8);
+        assertThat(leasesOf("a")).containsExactly(8L);
         var last = machine.done(ask(put("a", "3").setPrevKv(true)), PutResponse.class);
         assertThat(last.getPrevKv().getValue()).isEqualTo(bytes("2"));
         assertThat(last.getPrevKv().getLease()).isEqualTo(8);
-        assertThat(machine.state.leases().leaseOf("a".getBytes(StandardCharsets.UTF_8)))
-                .isZero();
+        assertThat(leasesOf("a")).isEmpty();
+    }
+
+    private List<Long> leasesOf(String key) {
+        var leases = machine.state.leases();
+        return leases.list().stream()
+                .filter(id -> leases.keys(id).stream().anyMatch(each -> key.equals(new String(each, StandardCharsets.UTF_8))))
+                .toList();
+    }
+
+    @Test
+    void aKeyWhoseLeaseWasMissingIsNotAttachedToALaterLeaseWithThatId() throws IOException {
+        var txn = machine.state.store().begin();
+        txn.put(bytes("orphan").toByteArray(), new byte[0], 7);
+        txn.put(bytes("renewed").toByteArray(), new byte[0], 7);
+        txn.end();
+        machine.entry(grant(7, 60));
+        machine.entry(ask(put("renewed", "1").setIgnoreLease(true)));
+        assertThat(leasesOf("orphan")).isEmpty();
+        assertThat(leasesOf("renewed")).containsExactly(7L);
+    }
+
+    @Test
+    void leasesWithExtremeIdsKeepTheirKeysApart() throws IOException {
+        var ids = List.of(-1L, -2L, 1L, 255L, 256L, Long.MAX_VALUE, Long.MIN_VALUE);
+        for (long id : ids) {
+            machine.entry(grant(id, 60));
+            machine.entry(ask(put("key" + id, "").setLease(id)));
+        }
+        for (long id : ids) {
+            assertThat(leasesOf("key" + id)).containsExactly(id);
+        }
     }
 
     // ---- delete ----
@@ -130,8 +159,7 @@ class StateMachineTest {
         assertThat(response.getPrevKvsList())
                 .extracting(kv -> kv.getKey().toStringUtf8())
                 .containsExactly("a", "b");
-        assertThat(machine.state.leases().leaseOf("b".getBytes(StandardCharsets.UTF_8)))
-                .isZero();
+        assertThat(leasesOf("b")).isEmpty();
     }
 
     @Test
@@ -308,8 +336,8 @@ class StateMachineTest {
         machine.entry(ask(put("a", "1")));
         var backend = machine.state.backend();
         backend.commit();
-        assertThat(machine.state.store().tidy(1)).isFalse();
-        assertThat(backend.purge(backend.generation(), List.of(Revision.putKey(2, 0)), null))
+        machine.state.store().tidy();
+        assertThat(backend.purge(backend.generation(), List.of(Revision.putKey(2, 0)), RecordSums.EMPTY, null))
                 .isTrue();
         var value = txn().addCompare(compare("a", CompareTarget.VALUE, CompareResult.EQUAL));
         assertThatThrownBy(() -> succeeds(value)).isInstanceOf(CorruptionException.class);

@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
 import dev.cetera.testkit.Seeds;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -19,14 +17,6 @@ final class LessorTest {
     private static final long MIN_TTL = 2;
 
     private final Lessor lessor = new Lessor(MIN_TTL);
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static List<String> texts(List<byte[]> keys) {
-        return keys.stream().map(key -> new String(key, StandardCharsets.UTF_8)).toList();
-    }
 
     /// When no other renewal is waiting.
     private RenewResult renew(long id, long nowNanos) {
@@ -62,7 +52,6 @@ final class LessorTest {
         assertThat(lessor.grant(9, Lessor.MAX_TTL_SECONDS, 0)).isInstanceOf(GrantResult.Granted.class);
         assertThat(lessor.grant(-9, 10, 0)).isInstanceOf(GrantResult.Granted.class);
         assertThat(lessor.revoke(1)).isNull();
-        assertThat(lessor.attach(1, bytes("k"))).isFalse();
         assertThat(lessor.timeToLive(1, 0)).isEqualTo(new TimeToLive(1, -1, 0, List.of()));
         assertThat(lessor.size()).isEqualTo(3);
     }
@@ -77,30 +66,12 @@ final class LessorTest {
     }
 
     @Test
-    void aKeyHasAtMostOneLease() {
+    void forgettingEndsARevokedLease() {
         lessor.grant(1, 10, 0);
-        lessor.grant(2, 10, 0);
-        assertThat(lessor.leaseOf(bytes("k"))).isEqualTo(Lessor.NONE);
-        lessor.attach(1, bytes("k"));
-        lessor.attach(2, bytes("k"));
-        assertThat(lessor.leaseOf(bytes("k"))).isEqualTo(2);
         assertThat(lessor.revoke(1)).isEmpty();
-        lessor.detach(bytes("k"));
-        assertThat(lessor.leaseOf(bytes("k"))).isEqualTo(Lessor.NONE);
-        assertThat(lessor.revoke(2)).isEmpty();
-    }
-
-    @Test
-    void aRevocationNamesTheKeysInByteOrderAndForgettingEndsTheLease() {
-        lessor.grant(1, 10, 0);
-        for (var key : List.of("b", "a", "é", "ab", "\u007f")) {
-            lessor.attach(1, bytes(key));
-        }
-        assertThat(texts(Objects.requireNonNull(lessor.revoke(1)))).containsExactly("a", "ab", "b", "\u007f", "é");
         assertThat(lessor.exists(1)).isTrue();
         assertThat(lessor.forget(1)).isEqualTo(LeaseRow.key(1));
         assertThat(lessor.exists(1)).isFalse();
-        assertThat(lessor.leaseOf(bytes("a"))).isEqualTo(Lessor.NONE);
         assertThat(lessor.grant(1, 10, 0)).isInstanceOf(GrantResult.Granted.class);
         assertThat(lessor.revoke(1)).isEmpty();
     }
@@ -202,12 +173,25 @@ final class LessorTest {
     /// Their deletions come before all that clients ask for meanwhile.
     @Test
     void leasesWithManyKeysEndAFewAtATime() {
+        var lessor = new Lessor(MIN_TTL, LeaseLimits.DEFAULTS, new AttachedKeys() {
+            @Override
+            public long revision() {
+                return 1;
+            }
+
+            @Override
+            public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) {
+                throw new AssertionError("the expiry check reads no keys");
+            }
+
+            @Override
+            public long count(long lease) {
+                return 20_000;
+            }
+        });
         lessor.promote(0, 0);
         for (long id = 1; id <= 10; id++) {
             lessor.grant(id, id == 1 ? 9 : 10, 0);
-            for (int key = 0; key < 20_000; key++) {
-                lessor.attach(id, bytes(id + "/" + key));
-            }
         }
         // The first to end is held, and so comes after others.
         assertThat(lessor.hold(1, 0, 11 * SECOND)).isTrue();
@@ -247,16 +231,12 @@ final class LessorTest {
         rows.add(LeaseRow.of(4, 1));
         lessor.promote(0, 0);
         lessor.grant(5, 10, 0);
-        lessor.attach(5, bytes("gone"));
 
         lessor.restore(rows);
         assertThat(lessor.isPrimary()).isFalse();
         assertThat(lessor.list()).containsExactly(1L, 2L, 3L, 4L);
-        assertThat(lessor.leaseOf(bytes("gone"))).isEqualTo(Lessor.NONE);
         assertThat(lessor.timeToLive(3, 0).grantedSeconds()).isEqualTo(300);
         assertThat(lessor.timeToLive(4, 0).grantedSeconds()).isEqualTo(MIN_TTL);
-        lessor.attach(3, bytes("k"));
-        assertThat(texts(lessor.timeToLiveWithKeys(3, 0).keys())).containsExactly("k");
     }
 
     @Test
@@ -315,7 +295,6 @@ final class LessorTest {
                 now += random.nextInt(3) * SECOND / 2;
                 var where = "seed " + seed + ", step " + step;
                 long id = random.nextInt(12) - 3L;
-                var key = bytes("k" + random.nextInt(6));
                 switch (random.nextInt(10)) {
                     case 0, 1 -> {
                         long ttl = random.nextInt(15) - 2L;
@@ -327,12 +306,7 @@ final class LessorTest {
                         fast.forget(id);
                         slow.forget(id);
                     }
-                    case 3 -> assertThat(fast.attach(id, key)).as(where).isEqualTo(slow.attach(id, key));
-                    case 4 -> {
-                        fast.detach(key);
-                        slow.detach(key);
-                    }
-                    case 5, 6 -> {
+                    case 3, 4, 5, 6 -> {
                         long until = now + random.nextInt(8) * SECOND;
                         assertThat(fast.renew(id, now, until)).as(where).isEqualTo(slow.renew(id, now, until));
                     }
@@ -354,16 +328,9 @@ final class LessorTest {
                 int limit = 1 + random.nextInt(5);
                 assertThat(fast.expiredAt(now, limit)).as(where).isEqualTo(slow.expiredAt(now, limit));
                 assertThat(fast.list()).as(where).isEqualTo(slow.list());
-                assertThat(fast.leaseOf(key)).as(where).isEqualTo(slow.leaseOf(key));
-                assertThat(shown(fast.timeToLiveWithKeys(id, now)))
-                        .as(where)
-                        .isEqualTo(shown(slow.timeToLive(id, now)));
+                assertThat(fast.timeToLive(id, now)).as(where).isEqualTo(slow.timeToLive(id, now));
             }
         }
-    }
-
-    private static String shown(TimeToLive left) {
-        return left.id() + " " + left.remainingSeconds() + "/" + left.grantedSeconds() + " " + texts(left.keys());
     }
 
     @Test

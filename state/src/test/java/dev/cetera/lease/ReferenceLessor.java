@@ -14,7 +14,6 @@ final class ReferenceLessor {
     private final Map<Long, Long> ttls = new TreeMap<>();
     private final Map<Long, Long> ends = new TreeMap<>();
     private final Map<Long, Long> holds = new TreeMap<>();
-    private final Map<Key, Long> leaseOf = new TreeMap<>();
     private boolean primary;
 
     ReferenceLessor(long minTtl) {
@@ -48,23 +47,6 @@ final class ReferenceLessor {
         ttls.remove(id);
         ends.remove(id);
         holds.remove(id);
-        leaseOf.values().removeIf(lease -> lease == id);
-    }
-
-    boolean attach(long id, byte[] key) {
-        if (!ttls.containsKey(id)) {
-            return false;
-        }
-        leaseOf.put(new Key(key), id);
-        return true;
-    }
-
-    void detach(byte[] key) {
-        leaseOf.remove(new Key(key));
-    }
-
-    long leaseOf(byte[] key) {
-        return leaseOf.getOrDefault(new Key(key), 0L);
     }
 
     boolean hold(long id, long now, long until) {
@@ -121,11 +103,7 @@ final class ReferenceLessor {
         if (!ttls.containsKey(id)) {
             return TimeToLive.missing(id);
         }
-        var keys = leaseOf.entrySet().stream()
-                .filter(entry -> entry.getValue() == id)
-                .map(entry -> entry.getKey().bytes())
-                .toList();
         var left = primary ? (end(id) - now) / SECOND : TimeToLive.FOREVER_SECONDS;
-        return new TimeToLive(id, expired(id, now) ? left : Math.max(0, left), ttl(id), keys);
+        return new TimeToLive(id, expired(id, now) ? left : Math.max(0, left), ttl(id), List.of());
     }
 }

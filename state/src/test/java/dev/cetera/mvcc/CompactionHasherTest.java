@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Revision;
-import java.lang.foreign.MemorySegment;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,9 +16,9 @@ final class CompactionHasherTest {
 
     private void compactStartingWith(byte[] firstKey) {
         var hasher = new CompactionHasher(5, 3, results);
-        hasher.add(firstKey, MemorySegment.ofArray(RECORD), false);
-        hasher.add(Revision.putKey(4, 0), MemorySegment.ofArray(RECORD), false);
-        hasher.add(Revision.tombstoneKey(5, 0), MemorySegment.ofArray(RECORD), true);
+        hasher.add(firstKey, RECORD, false);
+        hasher.add(Revision.putKey(4, 0), RECORD, false);
+        hasher.add(Revision.tombstoneKey(5, 0), RECORD, true);
         hasher.finish();
     }
 

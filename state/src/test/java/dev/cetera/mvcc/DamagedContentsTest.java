@@ -102,7 +102,7 @@ class DamagedContentsTest {
                                         .singleElement()
                                         .satisfies(kv -> assertThat(kv.key()).isEqualTo(key)));
                 var txn = store.begin();
-                var _ = txn.put(key, key, 0);
+                txn.put(key, key, 0);
                 assertThat(txn.end().revision()).isEqualTo(revision + 1);
                 backend.consistentIndex(revision);
                 backend.commit();

@@ -44,7 +44,8 @@ public class StoreBench {
                 backend.commit();
             }
             var txn = store.begin();
-            if (txn.put(key(i), value, 0) || txn.end().revision() != i + 2) {
+            txn.put(key(i), value, 0);
+            if (txn.end().revision() != i + 2) {
                 throw new IllegalStateException("the store is not as it should be");
             }
         }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.index.IndexLimits;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Revision;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
@@ -29,6 +31,7 @@ class StoreModelTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1500);
     private static final Path DIRECTORY = Path.of("/data");
     private static final Path DB = DIRECTORY.resolve("db");
+    private static final Path INDEX = DIRECTORY.resolve("index");
 
     private sealed interface Entry {
         record Txn(List<Operation> operations) implements Entry {}
@@ -61,6 +64,7 @@ class StoreModelTest {
         private final int keys;
         private final List<Past> past = new ArrayList<>();
         private final List<Reading> readings = new ArrayList<>();
+        private final List<String> log = new ArrayList<>();
         private FakeDisk disk;
         private Backend backend;
         private Store store;
@@ -72,17 +76,32 @@ class StoreModelTest {
             disk.createDirectories(DIRECTORY);
             disk.syncDirectory(Path.of("/"));
             backend = Backend.open(disk, DB);
-            store = Store.restore(backend).store();
+            store = restore().store();
+        }
+
+        /// With other limits each time, most of them so small that a few keys make several runs of several levels.
+        private Store.Restored restore() throws IOException {
+            var index = new IndexLimits(
+                    3 + random.nextInt(4),
+                    1 + random.nextInt(3000),
+                    1 << random.nextInt(10),
+                    random.nextInt(4000),
+                    1 + random.nextInt(30),
+                    1 + random.nextInt(3));
+            var limits = random.nextInt(8) == 0 ? StoreLimits.DEFAULTS : StoreLimits.DEFAULTS.withIndex(index);
+            return Store.restore(backend, limits, new IndexSettings(INDEX, log::add));
         }
 
         void live() throws IOException {
             for (var step = 0; step < 60; step++) {
-                switch (random.nextInt(16)) {
+                switch (random.nextInt(19)) {
                     case 0, 1, 2, 3, 4 -> append(new Entry.Txn(operations()));
                     case 5 -> append(new Entry.Compact(random.nextLong(-1, referenceStore.revision + 2)));
                     case 6 -> driveCompaction();
                     case 7 -> backend.commit();
-                    case 8 -> store.tidy(1 + random.nextInt(20));
+                    case 8 -> store.tidy();
+                    case 13, 14 -> store.maintain();
+                    case 15 -> checkLeases();
                     case 9 -> crash();
                     case 10 -> checkHistory();
                     case 11 -> checkHash();
@@ -181,7 +200,7 @@ class StoreModelTest {
 
         private void crash() throws IOException {
             try {
-                disk.failAt(disk.operations() + 1 + random.nextInt(8), Fault.CRASH);
+                disk.failAt(disk.operations() + 1 + random.nextInt(24), Fault.CRASH);
                 if (random.nextBoolean()) {
                     backend.commit();
                 }
@@ -190,6 +209,7 @@ class StoreModelTest {
                 }
                 for (var i = random.nextInt(5); i > 0; i--) {
                     driveCompaction();
+                    store.maintain();
                 }
             } catch (SimulatedCrash _) {
                 // as ordered
@@ -205,7 +225,14 @@ class StoreModelTest {
             }
             disk = next;
             backend = Backend.open(disk, DB);
-            var restored = Store.restore(backend);
+            var deleted = random.nextInt(6) == 0 && disk.exists(INDEX);
+            for (var name : deleted ? disk.list(INDEX) : List.<String>of()) {
+                disk.delete(INDEX.resolve(name));
+            }
+            log.clear();
+            var restored = restore();
+            assertThat(deleted || log.isEmpty()).as("no crash causes a rebuild: %s", log).isTrue();
+            backend.commit();
             store = restored.store();
             compactions.clear();
             past.clear();
@@ -228,25 +255,47 @@ class StoreModelTest {
             checkHistory();
             checkHash();
             checkBefore();
-            checkTidied();
+            checkLeases();
+            checkSettled();
         }
 
-        /// What the compaction has superseded is not in memory any more.
-        private void checkTidied() {
-            while (store.tidy(1 + random.nextInt(20))) {
-                // until all keys were looked at
+        /// Once all background work is done, the index and the checksums match the backend.
+        private void checkSettled() throws IOException {
+            backend.commit();
+            while (!compactions.isEmpty()) {
+                driveCompaction();
             }
-            store.index().peek().walk(new byte[0], null, (_, newest) -> {
-                for (var version = newest; version != null; version = version.older()) {
-                    assertThat(version.older() != null && version.main <= referenceStore.compactRevision)
-                            .as("something before %s", version.main)
-                            .isFalse();
-                    assertThat(version.isTombstone() && version.main < referenceStore.compactRevision)
-                            .as("the deletion at %s", version.main)
-                            .isFalse();
+            while (store.maintain()) {
+                store.tidy();
+            }
+            var scrub = new Scrub(store);
+            while (scrub.step(random.nextInt(2000))) {
+                store.tidy();
+            }
+            try (var file = backend.snapshot()) {
+                new RecordCheck(file).finish();
+                long records = 0;
+                for (var cursor = file.cursor(Bucket.KEY); cursor.next(); ) {
+                    records++;
                 }
-                return true;
-            });
+                assertThat(store.indexed()).isEqualTo(records);
+            }
+        }
+
+        private void checkLeases() throws IOException {
+            var attachments = new Attachments(store);
+            for (long lease = 1; lease <= 3; lease++) {
+                var expected = new ArrayList<byte[]>();
+                for (var kv : referenceStore.at(referenceStore.revision).values()) {
+                    if (kv.lease() == lease) {
+                        expected.add(kv.key());
+                    }
+                }
+                assertThat(attachments.keys(lease, -1, new byte[0], Integer.MAX_VALUE))
+                        .containsExactlyElementsOf(expected);
+                long keyBytes = expected.stream().mapToLong(key -> key.length).sum();
+                assertThat(attachments.size(lease)).isEqualTo(new RangeSize(expected.size(), keyBytes));
+            }
         }
 
         private void checkRange() throws IOException {
@@ -332,7 +381,10 @@ class StoreModelTest {
                     assertThat(range.kvs()).isEqualTo(new ArrayList<>(each.living.values()));
                     assertThat(range.revision()).isEqualTo(revision);
                 } else {
-                    assertThat(referenceStore.compactRevision).isGreaterThan(revision);
+                    assertThat(each.view.isOvertaken()).isTrue();
+                }
+                if (each.view.index().isReleased()) {
+                    continue;
                 }
                 var from = Math.max(1, each.view.compactRevision() + 1);
                 if (store.history(each.view, from, 1000, 1 << 20) instanceof Outcome.Done(var history)) {
@@ -354,7 +406,7 @@ class StoreModelTest {
                 var expected = change.main() - 1 < referenceStore.compactRevision
                         ? null
                         : referenceStore.at(change.main() - 1).get(change.key());
-                assertThat(store.view().before(kv)).isEqualTo(expected);
+                assertThat(store.before(kv)).isEqualTo(expected);
             }
         }
 
@@ -377,13 +429,13 @@ class StoreModelTest {
                     .isEqualTo(lastOfEachKeyAt(referenceStore.compactRevision, referenceStore.history(from)));
         }
 
-        private void checkFirstChange(long from) {
+        private void checkFirstChange(long from) throws IOException {
             var key = key();
             var end = end();
             var expected = from < referenceStore.compactRevision ? from : referenceStore.firstChange(key, end, from);
-            assertThat(store.view().firstChange(key, end, from, Integer.MAX_VALUE))
+            assertThat(store.firstChange(key, end, from, Integer.MAX_VALUE))
                     .isEqualTo(expected);
-            assertThat(store.view().firstChange(key, end, from, random.nextInt(4)))
+            assertThat(store.firstChange(key, end, from, random.nextInt(4)))
                     .isIn(from, expected);
         }
 
@@ -448,6 +500,7 @@ class StoreModelTest {
         life.backend.consistentIndex(1);
         assertThat(compaction.value().step()).isTrue();
         assertThat(compaction.value().removed()).isBetween(1L, 18L);
+        assertThat(compaction.value().step()).isTrue();
         assertThat(compaction.value().step()).isFalse();
         assertThat(compaction.value().removed()).isEqualTo(19);
     }
@@ -463,18 +516,14 @@ class StoreModelTest {
                 List.of(new Operation.Put(first, new byte[0], 7), new Operation.Put(second, new byte[0], 7)));
         life.backend.consistentIndex(1);
         life.backend.commit();
-        assertThat(life.store.tidy(100)).isFalse();
+        life.store.tidy();
         assertThat(life.store.remembered()).isZero();
         life.backend.close();
         var txn = life.store.begin();
-        assertThat(txn.put(first, new byte[0], 0)).isTrue();
-        assertThat(txn.put(first, new byte[0], 0)).isFalse();
-        assertThat(txn.deleteRange(first, new byte[1]))
-                .extracting(DeletedKey::leased)
-                .containsExactly(false, true);
+        txn.put(first, new byte[0], 0);
+        assertThat(txn.deleteRange(first, new byte[1])).isEqualTo(2);
     }
 
-    /// Of a record it reads the beginning alone, where the key mostly ends.
     @Test
     void aCompactionTellsLongKeysApart() throws IOException {
         var life = new Life(1);
@@ -522,28 +571,5 @@ class StoreModelTest {
         assertThat(history.value().changes())
                 .containsExactly(new Changes(
                         5, List.of(new Event(Event.Type.DELETE, KeyValue.deleted(new byte[] {1}, 5)))));
-    }
-
-    @Test
-    void aRestoreTellsWhichKeysALeaseHolds() throws IOException {
-        for (long seed : Seeds.range(0, 50)) {
-            var life = new Life(seed);
-            for (var i = 0; i < 30; i++) {
-                life.append(new Entry.Txn(life.operations()));
-            }
-            life.backend.commit();
-            var expected = new TreeMap<Long, List<byte[]>>();
-            for (var kv : life.referenceStore.at(life.referenceStore.revision).values()) {
-                if (kv.lease() != 0) {
-                    expected.computeIfAbsent(kv.lease(), _ -> new ArrayList<>()).add(kv.key());
-                }
-            }
-            var leases = Store.restore(life.backend).leases();
-            assertThat(leases.keySet()).isEqualTo(expected.keySet());
-            expected.forEach((lease, keys) -> assertThat(leases.get(lease))
-                    .as("seed")
-                    .usingRecursiveComparison()
-                    .isEqualTo(keys));
-        }
     }
 }

@@ -3,6 +3,7 @@ package dev.cetera.mvcc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.index.IndexLimits;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +44,8 @@ class StoreThreadsTest {
         var disk = new FakeDisk(1);
         disk.createDirectories(Path.of("/data"));
         backend = Backend.open(disk, Path.of("/data/db"));
-        store = Store.restore(backend).store();
+        var limits = StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 50_000, 1024, 1 << 20, 20_000, 4));
+        store = Store.restore(backend, limits, IndexSettings.beside(backend)).store();
     }
 
     @Test
@@ -76,7 +78,7 @@ class StoreThreadsTest {
     void whoClosesAListDoesNotWaitForWhoReadsIt() throws Exception {
         apply(1);
         backend.commit();
-        store.tidy(KEYS);
+        store.tidy();
         var reading = new AtomicReference<@Nullable RangeCursor>();
         RangeCursor.Shape closing = kv -> {
             var list = reading.get();
@@ -131,11 +133,12 @@ class StoreThreadsTest {
             }
         }
         backend.consistentIndex(index);
-        store.tidy(5);
+        store.tidy();
     }
 
     private void commitAndCompact(Random random) throws IOException {
         backend.commit();
+        store.maintain();
         var compaction = compactions.peek();
         if (compaction != null && !compaction.step(1 + random.nextInt(2000))) {
             compactions.remove();

@@ -202,11 +202,11 @@ class DefragmentationTest {
         var first = List.of(Revision.putKey(1, 0));
         afterBatch(2, () -> {
             assertThat(backend.isDefragmenting()).isTrue();
-            assertThat(backend.purge(0, first, null)).isFalse();
+            assertThat(backend.purge(0, first, RecordSums.EMPTY, null)).isFalse();
         });
         backend.defragment();
         assertCompleteAfterPowerLoss();
-        assertThat(backend.purge(0, first, null)).isTrue();
+        assertThat(backend.purge(0, first, RecordSums.EMPTY, null)).isTrue();
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
+import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -269,8 +270,8 @@ public final class FileSimulation {
                     if (random.nextBoolean()) {
                         append(both, 1 + random.nextInt(20));
                         var purged = List.of(Revision.putKey(1 + random.nextInt(MANY_ROWS), 0));
-                        if (backend.purge(backend.generation(), purged, null)) {
-                            var _ = reference.purge(reference.generation(), purged, null);
+                        if (backend.purge(backend.generation(), purged, RecordSums.EMPTY, null)) {
+                            var _ = reference.purge(reference.generation(), purged, RecordSums.EMPTY, null);
                         }
                     }
                 }

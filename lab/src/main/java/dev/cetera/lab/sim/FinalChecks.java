@@ -14,6 +14,7 @@ import dev.cetera.lab.check.ReplicaConsistency;
 import dev.cetera.lab.check.TimeTolerance;
 import dev.cetera.lab.history.Watch;
 import dev.cetera.lab.workload.Workload;
+import dev.cetera.mvcc.Attachments;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.InFlightCounts;
 import dev.cetera.schema.Bucket;
@@ -455,12 +456,12 @@ final class FinalChecks {
                 return host + " has " + indexed + " revisions in its index, and " + stored + " in its file";
             }
         }
-        var _ = machine.store().tidy(1); // as after one of the member's own commits
+        machine.store().tidy(); // as after one of the member's own commits
         int buffered = machine.store().remembered();
         if (buffered > 0) {
             return host + " keeps " + buffered + " changes in memory that its file has";
         }
-        int attached = machine.leases().attached();
+        long attached = new Attachments(machine.store()).size().keys();
         if (attached > 0) {
             return host + " keeps " + attached + " keys of leases that have ended";
         }

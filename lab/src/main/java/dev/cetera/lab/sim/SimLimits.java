@@ -6,6 +6,7 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.index.IndexLimits;
 import dev.cetera.lease.LeaseLimits;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.spi.LogLimits;
@@ -77,13 +78,19 @@ record SimLimits(
     }
 
     private static NodeLimits anySizes(Random random) {
+        var index = new IndexLimits(
+                3 + random.nextInt(6),
+                random.nextInt(4) == 0 ? 1 << 20 : 3_000 + random.nextInt(20_000),
+                64 << random.nextInt(5),
+                random.nextBoolean() ? 1 << 18 : 0,
+                20 + random.nextInt(200),
+                1 + random.nextInt(4));
         var store = new StoreLimits(
-                6 + random.nextInt(3),
-                2 + random.nextInt(11),
-                1 + random.nextInt(6),
+                index,
                 10 + random.nextInt(50),
-                random.nextBoolean() ? 16 << 20 : 1_000 + random.nextInt(10_000),
-                random.nextBoolean() ? 256 << 10 : 0);
+                random.nextBoolean() ? 16 << 20 : 10_000 + random.nextInt(100_000),
+                random.nextBoolean() ? 256 << 10 : 0,
+                random.nextBoolean() ? Long.MAX_VALUE : 0);
         var leases = random.nextBoolean()
                 ? LeaseLimits.DEFAULTS
                 : new LeaseLimits(3 + random.nextInt(4), 3 + random.nextInt(3));

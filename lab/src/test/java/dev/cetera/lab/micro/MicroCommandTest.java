@@ -20,7 +20,6 @@ class MicroCommandTest {
                 .containsExactly(
                         "dev.cetera.apply.StateMachineBench",
                         "dev.cetera.bolt.BoltBench",
-                        "dev.cetera.mvcc.KeyIndexBench",
                         "dev.cetera.mvcc.StoreBench",
                         "dev.cetera.mvcc.TailBench",
                         "dev.cetera.raft.RaftBench",

@@ -53,8 +53,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// has been created.
         record CreateSnapshot() implements Task {}
 
-        /// Signals that memory may be freed, because the committer has made progress or the previous pass left
-        /// work.
+        /// Signals that memory may be freed, because the committer has made progress.
         record ReleaseMemory() implements Task {}
 
         /// Retries a snapshot that [HandoverReadiness] requires and that could not be saved.
@@ -120,9 +119,6 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// Reports that this member has stopped expiring leases.
         void demoted();
 
-        /// Requests another [Task.ReleaseMemory] after the queued work.
-        void tidyLater();
-
         void revoked(long lease);
 
         /// Reports that a request may have changed member attributes, the cluster version or the downgrade state.
@@ -135,9 +131,6 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     /// The number of pending changes that triggers a backend commit. Matches etcd's default batch limit.
     private static final int COMMIT_AT_CHANGES = 10_000;
-
-    /// The number of keys visited in one pass that frees memory. A pass takes well under a millisecond.
-    private static final int RELEASE_BATCH_KEYS = 1_000;
 
     /// The minimum interval between log messages about failed requests, because a client can cause any number of them.
     private static final long REFUSAL_LOG_INTERVAL_NANOS = 1_000_000_000L;
@@ -280,8 +273,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         if (backend.pendingChanges() >= commitAtChanges || backend.pendingBytes() >= commitAtBytes) {
             effects.commitSoon();
         }
-        if (releaseMemory && machine.store().tidy(RELEASE_BATCH_KEYS)) {
-            effects.tidyLater();
+        if (releaseMemory) {
+            machine.store().tidy();
         }
     }
 

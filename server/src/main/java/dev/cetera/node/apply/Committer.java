@@ -8,6 +8,7 @@ import dev.cetera.logs.LogEvent;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
+import dev.cetera.mvcc.Store;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
@@ -30,14 +31,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Writes to the backend file asynchronously from the applier: batched changes, incremental compactions, and the
-/// snapshots that allow log truncation. It also preallocates the next WAL segment and purges obsolete files.
+/// snapshots that allow log truncation. It also maintains the key index's files, runs the scrub, preallocates the next
+/// WAL segment and purges obsolete files.
 ///
 /// An error is thrown and is fatal to the member.
 ///
 /// Confined to the "bolt" loop, except [#waitsForRoom].
 public final class Committer implements Loop.Work<Committer.Task> {
     public sealed interface Task {
-        /// Commits the pending changes, if any.
+        /// Commits the pending changes, if any, and does one step of the background work.
         record Commit() implements Task {}
 
         record Compact(Compaction physicalHalf, Runnable whenDone) implements Task {}
@@ -62,7 +64,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// The committer's outputs to the rest of the member. No method blocks.
     public interface Effects {
-        /// Reports that a commit or a compaction has finished, so the corresponding memory can be freed.
+        /// Reports that a commit, a compaction or an index flush has finished, so the corresponding memory can be freed.
         void committed();
 
         /// Reports that a snapshot is on disk. The WAL does not record it yet.
@@ -105,6 +107,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private static final long MISSING_ENTRIES_LOG_INTERVAL_NANOS = 60_000_000_000L;
 
     private final Backend backend;
+    private final Store store;
+    private final Scrubber scrubber;
     private final Snapshots snapshots;
     private final ReceivedDatabases received;
     private final Wal wal;
@@ -122,6 +126,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// Like `fullAt`, but for the last compaction step. Commits and compactions back off independently, because a
     /// compaction step may fit where a commit does not, and it frees space for the commit.
     private long compactionFullAt;
+
+    /// Like `fullAt`, but for the last step of index maintenance.
+    private volatile long indexFullAt;
     /// The time of the last log message about entries missing from the backend. Valid only while the disk is full.
     private long missingEntriesLoggedAt;
     /// The time before which an idle member does not shrink the backend again.
@@ -139,6 +146,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// @param continueSoon enqueues a [Task.Continue] after a pause that leaves disk time for other I/O
     public Committer(
             Backend backend,
+            Store store,
             Snapshots snapshots,
             ReceivedDatabases received,
             Wal wal,
@@ -150,6 +158,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
             Runnable continueSoon,
             Supplier<Version> release) {
         this.backend = backend;
+        this.store = store;
+        this.scrubber = new Scrubber(store, backend, time.nanos());
         this.snapshots = snapshots;
         this.received = received;
         this.wal = wal;
@@ -190,6 +200,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 shrink();
             }
             prepareNext();
+            maintainIndex();
+            scrubber.run(time.nanos());
         }
     }
 
@@ -219,6 +231,26 @@ public final class Committer implements Loop.Work<Committer.Task> {
         return true;
     }
 
+    private void maintainIndex() throws IOException {
+        if (isBackingOff(indexFullAt)) {
+            return;
+        }
+        try {
+            if (store.maintain()) {
+                effects.committed();
+            }
+            indexFullAt = 0;
+        } catch (IOException failed) {
+            // The entries stay in memory. If too many accumulate, new requests are rejected.
+            rethrowUnlessDiskFull(failed);
+            if (indexFullAt == 0) {
+                LOG.warning("failed to write the key index (" + failed.getMessage() + ")");
+            }
+            indexFullAt = time.nanos();
+            effects.committed();
+        }
+    }
+
     /// Logs which entries are missing from the backend after a commit found the disk full.
     public static void tellWhatIsLacking(Backend backend) {
         LOG.error(backend.path() + " is out of disk space: it ends at index " + backend.committedIndex()
@@ -226,9 +258,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 + " are only in the WAL. Free disk space; a copy of this file lacks them");
     }
 
-    /// Returns whether the last commit found the disk full.
+    /// Returns whether the last commit or index flush found the disk full.
     public boolean waitsForRoom() {
-        return fullAt != 0;
+        return fullAt != 0 || indexFullAt != 0;
     }
 
     private boolean isBackingOff(long since) {

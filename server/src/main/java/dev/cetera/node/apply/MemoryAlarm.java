@@ -23,14 +23,14 @@ final class MemoryAlarm {
         this.machine = machine;
         this.proposer = proposer;
         this.log = new RefusalLog(
-                "keys, revisions, leases and users written through other members",
-                "raising the NOSPACE alarm; delete some, compact and disarm it",
+                "leases, their keys and users written through other members",
+                "raising the NOSPACE alarm; delete some and disarm it",
                 time::nanos);
     }
 
-    /// Called after each entry that added to the state. Deletes raise no alarm, although their tombstones use memory.
+    /// Called after each entry that added to the state.
     void grew() {
-        long used = machine.memory().usedBytes();
+        long used = machine.memory().peakBytes();
         long limit = machine.memory().limitBytes();
         if (used - limit > limit / 4
                 && machine.members().now().members().size() > 1

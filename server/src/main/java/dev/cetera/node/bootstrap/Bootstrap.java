@@ -20,6 +20,7 @@ import dev.cetera.lease.Lessor;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Compaction;
+import dev.cetera.mvcc.IndexSettings;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -80,7 +81,7 @@ public final class Bootstrap {
         @Override
         public void close() throws IOException {
             try (wal) {
-                machine.backend().close();
+                machine.close();
             }
         }
     }
@@ -88,6 +89,7 @@ public final class Bootstrap {
     private static final Log LOG = Log.of("etcdserver");
     private static final Log WAL_LOG = Log.of("wal");
     private static final Log SNAP_LOG = Log.of("snap");
+    private static final Log MVCC_LOG = Log.of("mvcc");
 
     private final Disk disk;
     private final MemberConfig config;
@@ -497,7 +499,7 @@ public final class Bootstrap {
 
     private StateMachine.Opened machine(Backend backend, V2Store v2Store, Members members) throws IOException {
         var limits = environment.sizes().state();
-        return StateMachine.open(
+        var restored = StateMachine.open(
                 backend,
                 v2Store,
                 members,
@@ -507,6 +509,9 @@ public final class Bootstrap {
                 credentialProviders,
                 limits.withLeases(limits.leases()
                         .withPersistCheckpoints(FeatureGate.LEASE_CHECKPOINT_PERSIST.isOn(config.settings()))),
+                new IndexSettings(config.indexDir(), MVCC_LOG::info),
                 watchers);
+        opened.add(restored.machine().store());
+        return restored;
     }
 }

@@ -199,11 +199,6 @@ final class ApplyEffects implements Applier.Effects {
     }
 
     @Override
-    public void tidyLater() {
-        loops.apply(new Applier.Task.ReleaseMemory());
-    }
-
-    @Override
     public void revoked(long lease) {
         backgroundTasks.revoked(lease);
     }

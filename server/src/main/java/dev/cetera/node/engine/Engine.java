@@ -305,6 +305,7 @@ public final class Engine implements RaftReceiver {
     private Committer committer(Bootstrap.Result result, NodeEnvironment environment) {
         return new Committer(
                 machine.backend(),
+                machine.store(),
                 result.snapshots(),
                 received,
                 wal,
@@ -488,9 +489,11 @@ public final class Engine implements RaftReceiver {
         return backendIsBehind() || status().commit() - appliedIndex() > MAX_APPLY_GAP;
     }
 
-    /// Returns whether too many changes await a backend commit. Commits continue regardless, so the backlog drains.
+    /// Returns whether too many changes await a backend commit or an index flush. Both continue regardless, so the
+    /// backlog drains.
     private boolean backendIsBehind() {
-        return !backendShare.allows(machine.backend().pendingBytes());
+        return !backendShare.allows(machine.backend().pendingBytes())
+                || machine.store().isIndexBehind();
     }
 
     /// Makes the budgets for backend changes and buffered responses borrow from a pool.
@@ -781,7 +784,7 @@ public final class Engine implements RaftReceiver {
                 commitOnClose();
             }
         } finally {
-            machine.backend().close();
+            machine.close();
         }
     }
 

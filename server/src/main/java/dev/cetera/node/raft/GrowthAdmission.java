@@ -1,14 +1,16 @@
 package dev.cetera.node.raft;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
 import dev.cetera.node.Callback;
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses proposals that would grow the key index, leases, users or roles beyond their share of the heap.
+/// Refuses proposals that would grow leases, users, roles or v2 keys beyond their share of the heap.
 ///
 /// Growth that is proposed but not yet applied counts too. A member cannot see the proposals of the others, so each may
 /// have only its fraction of the free memory in flight. With equal heaps, the limit is then exceeded by at most one
@@ -22,7 +24,7 @@ public final class GrowthAdmission {
 
     GrowthAdmission(StateMachine machine, TimeSource time) {
         this.machine = machine;
-        this.refusals = new RefusalLog("keys, revisions, leases and users", "delete some and compact", time::nanos);
+        this.refusals = new RefusalLog("leases, their keys and users", "delete some", time::nanos);
     }
 
     /// Reserves `bytes` of growth. Returns null on success, and the refusal otherwise.
@@ -44,6 +46,20 @@ public final class GrowthAdmission {
         release(bytes);
         refusals.refused(used, limit);
         return bytes > free ? Refusal.NO_MEMORY : Refusal.TOO_MANY_REQUESTS;
+    }
+
+    /// Returns the refusal for a request that attaches keys to a lease that is full, or null.
+    @Nullable
+    Refusal checkLease(InternalRaftRequest request) {
+        try {
+            if (!machine.memory().exceedsLease(request)) {
+                return null;
+            }
+        } catch (IOException _) {
+            return Refusal.STOPPED; // the committer stops the member over a damaged index
+        }
+        refusals.refused(machine.memory().limitBytes(), machine.memory().limitBytes());
+        return Refusal.NO_MEMORY;
     }
 
     private void release(long bytes) {

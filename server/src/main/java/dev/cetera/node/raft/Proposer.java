@@ -143,7 +143,8 @@ public final class Proposer {
             return;
         }
         long growthBytes = machine.memory().growth(complete);
-        var noMemory = growth.reserve(growthBytes);
+        var fullLease = growth.checkLease(complete);
+        var noMemory = fullLease != null ? fullLease : growth.reserve(growthBytes);
         if (noMemory != null) {
             callback.refused(noMemory);
             return;

@@ -155,7 +155,7 @@ final class KeyRequests {
             return false;
         }
         if (request.getRevision() > 0) {
-            return true; // counting the keys at a past revision requires a scan of the whole range
+            return true; // counting the keys at a past revision may scan the whole range
         }
         long maxKeys = RangeExecutor.mostRead(request);
         return !request.getCountOnly() && (maxKeys == 0 || maxKeys > MAX_INLINE_KEYS);
@@ -238,7 +238,7 @@ final class KeyRequests {
 
     void deleteRange(Authorizer authorizer, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setDeleteRange(request);
-        propose(authorizer, change, deletedBy(request), DeleteRangeResponse.class, callback);
+        work.now(callback, () -> propose(authorizer, change, deletedBy(request), DeleteRangeResponse.class, callback));
     }
 
     void txn(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
@@ -283,7 +283,7 @@ final class KeyRequests {
 
     private void propose(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setTxn(withAuthGuard(spelledOut(request)));
-        propose(authorizer, change, deletedBy(request), TxnResponse.class, callback);
+        work.now(callback, () -> propose(authorizer, change, deletedBy(request), TxnResponse.class, callback));
     }
 
     /// Adds a write that forces an auth revision check. Older releases check no permissions in nested transactions,
@@ -317,7 +317,7 @@ final class KeyRequests {
     /// Proposes a request unless it deletes too many keys. An entry whose deletes do not fit in memory would crash
     /// every member, and again on each restart.
     ///
-    /// @param deleted an upper bound on the number of keys that the request deletes
+    /// @param deleted an upper bound on the number of keys that the request deletes, where long keys count as several
     private <T extends Message> void propose(
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
@@ -343,11 +343,11 @@ final class KeyRequests {
         }
     }
 
-    private long deletedBy(TxnRequest request) {
+    private long deletedBy(TxnRequest request) throws IOException {
         return Math.max(deletedBy(request.getSuccessList()), deletedBy(request.getFailureList()));
     }
 
-    private long deletedBy(List<RequestOp> branch) {
+    private long deletedBy(List<RequestOp> branch) throws IOException {
         long sum = 0;
         for (var op : branch) {
             sum += op.hasRequestDeleteRange()
@@ -357,9 +357,9 @@ final class KeyRequests {
         return sum;
     }
 
-    private long deletedBy(DeleteRangeRequest request) {
+    private long deletedBy(DeleteRangeRequest request) throws IOException {
         var end = request.getRangeEnd();
-        return end.isEmpty() ? 1 : store.view().count(request.getKey().toByteArray(), end.toByteArray());
+        return end.isEmpty() ? 1 : store.size(request.getKey().toByteArray(), end.toByteArray()).deletionCost();
     }
 
     /// Sets an explicit zero value on each comparison that has no value for its target. JSON omits zeros, and a

@@ -3,20 +3,24 @@ package dev.cetera.node.snapshot;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
-/// Streams the backend file once, as of one commit. Confined to one thread at a time.
+/// Streams the backend file once, as of one commit. It verifies the checksums at the same pace, and withholds the
+/// last chunk until all are right, so that a damaged image is never complete. Confined to one thread at a time.
 public final class BackendSnapshotSource implements SnapshotSource {
     private final Snapshot file;
     private final LongConsumer whenRead;
     private final Consumer<Throwable> fatal;
     private final byte[] buffer = new byte[1 << 16];
     private long position;
+    private @Nullable RecordCheck check;
     private boolean read;
 
     /// Creates a source that owns `file`.
@@ -41,7 +45,7 @@ public final class BackendSnapshotSource implements SnapshotSource {
     }
 
     @Override
-    public int read(ByteBuffer into) {
+    public int read(ByteBuffer into) throws IOException {
         int length = readChunk(Math.min(buffer.length, into.remaining()));
         if (length > 0) {
             into.put(buffer, 0, length);
@@ -55,12 +59,27 @@ public final class BackendSnapshotSource implements SnapshotSource {
     }
 
     /// Reads the next chunk. The file is memory-mapped, so a disk error surfaces as an [InternalError].
-    private int readChunk(int maxBytes) {
+    private int readChunk(int maxBytes) throws IOException {
         try {
-            return file.readCopy(position, buffer, 0, maxBytes);
-        } catch (RuntimeException | Error failure) {
+            int length = file.readCopy(position, buffer, 0, maxBytes);
+            if (length > 0) {
+                verifyThrough(position + length);
+            }
+            return length;
+        } catch (IOException | RuntimeException | Error failure) {
             fatal.accept(failure);
             throw failure;
+        }
+    }
+
+    private void verifyThrough(long end) throws IOException {
+        if (check == null) {
+            check = new RecordCheck(file);
+        }
+        if (end < size()) {
+            check.scanTo(end);
+        } else {
+            check.finish();
         }
     }
 

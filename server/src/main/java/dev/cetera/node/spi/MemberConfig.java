@@ -187,6 +187,12 @@ public record MemberConfig(
         return memberDir().resolve("snap");
     }
 
+    /// Returns the directory of the key index. etcd warns about unknown files in `snap` and in the data directory, but
+    /// not here.
+    public Path indexDir() {
+        return memberDir().resolve("index");
+    }
+
     public Path backendFile() {
         return snapDir().resolve("db");
     }

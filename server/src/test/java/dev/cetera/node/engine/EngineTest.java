@@ -367,25 +367,6 @@ class EngineTest {
     }
 
     @Test
-    void memoryOfCompactedRevisionsIsFreedWhenTheApplierIsIdle() throws Exception {
-        try (var member = SteppedEngine.started(disk)) {
-            for (int i = 0; i < 200; i++) {
-                member.put("key" + i, "x");
-                member.put("key" + i, "y");
-            }
-            member.settle();
-            member.propose(InternalRaftRequest.newBuilder()
-                    .setCompaction(CompactionRequest.newBuilder().setRevision(401)));
-            member.settle();
-            member.engine.commit();
-            member.settle();
-            assertThat(member.engine.machine().store().tidy(1_000))
-                    .as("nothing is left to tidy")
-                    .isFalse();
-        }
-    }
-
-    @Test
     void aSyncOfTheLogThatFailsEndsTheMemberAndAcknowledgesNothing() throws Exception {
         var member = SteppedEngine.started(disk);
         var before = member.put("a", "1");

@@ -65,18 +65,9 @@ class MemoryLimitTest {
         return result.refusals;
     }
 
-    private void fill(One member, long lease) throws Exception {
-        for (int i = 0; ask(member, SteppedEngine.put(key(i), "", lease)).isEmpty(); i++) {
-            assertThat(used(member)).isLessThanOrEqualTo(LIMIT + 1000);
-        }
-    }
-
-    private void compactAll(One member) throws Exception {
-        var request = InternalRaftRequest.newBuilder();
-        request.getCompactionBuilder()
-                .setRevision(member.engine().machine().store().view().revision());
-        assertThat(ask(member, request)).isEmpty();
-        cluster.pass(500);
+    private static InternalRaftRequest.Builder addRole(String name) {
+        return InternalRaftRequest.newBuilder()
+                .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(name));
     }
 
     /// Returns the refusal at admission, or the outcome.
@@ -105,62 +96,36 @@ class MemoryLimitTest {
         assertThat(askV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Done.class);
         assertThat(used(follower)).isBetween(90_000L, LIMIT);
         assertThat(askV2(follower, "PUT", "b", 30_000)).isEqualTo(Refusal.NO_MEMORY);
-        assertThat(ask(follower, SteppedEngine.put("k".repeat(10_000), "", 0))).containsExactly(Refusal.NO_MEMORY);
+        assertThat(ask(follower, addRole("r".repeat(10_000)))).containsExactly(Refusal.NO_MEMORY);
         assertThat(askV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Done.class);
         assertThat(askV2(follower, "DELETE", "a", 0)).isInstanceOf(V2Outcome.Done.class);
         assertThat(askV2(follower, "PUT", "b", 30_000)).isInstanceOf(V2Outcome.Done.class);
     }
 
     @Test
-    void growthIsRefusedUntilKeysAreDeletedAndCompacted() throws Exception {
-        start(LIMIT, LIMIT, LIMIT);
+    void leasesUsersAndRolesAreRefusedAtTheLimitButKeysAreNot() throws Exception {
+        start(10_000, 10_000, 10_000);
         var follower = cluster.follower();
-        fill(follower, 0);
-
-        var large = ByteString.copyFromUtf8("n".repeat(2000));
-        var put = SteppedEngine.put(large.toStringUtf8(), "", 0);
-        var inner = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put.getPut()));
-        var nested = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(inner));
+        for (int id = 1; ask(follower, SteppedEngine.grant(id, 600)).isEmpty(); id++) {
+            assertThat(id).isLessThan(1000);
+        }
+        var user = InternalRaftRequest.newBuilder()
+                .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName("u".repeat(100)));
         for (var member : cluster.all.values()) {
-            for (var request : List.of(
-                    put,
-                    InternalRaftRequest.newBuilder().setTxn(nested),
-                    InternalRaftRequest.newBuilder()
-                            .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName(large.toStringUtf8())),
-                    InternalRaftRequest.newBuilder()
-                            .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(large.toStringUtf8())))) {
+            for (var request : List.of(SteppedEngine.grant(1000, 600), user, addRole("r".repeat(100)))) {
                 assertThat(ask(member, request)).containsExactly(Refusal.NO_MEMORY);
             }
         }
-        assertThat(follower.get(key(0))).isEmpty();
+        for (long id : follower.engine().machine().leases().list()) {
+            assertThat(ask(follower, revoke(id))).isEmpty();
+        }
+        assertThat(used(follower)).isZero();
+        assertThat(ask(follower, user)).isEmpty();
 
-        var all = ByteString.copyFrom(new byte[1]);
-        var delete = DeleteRangeRequest.newBuilder().setKey(all).setRangeEnd(all);
-        assertThat(ask(follower, InternalRaftRequest.newBuilder().setDeleteRange(delete)))
-                .isEmpty();
-        compactAll(follower);
-
-        assertThat(ask(follower, put)).isEmpty();
+        for (int i = 0; i < 100; i++) {
+            assertThat(ask(follower, SteppedEngine.put(key(i), "", 0))).isEmpty();
+        }
         assertThat(follower.engine().machine().alarms().list()).isEmpty();
-    }
-
-    @Test
-    void revisionsAndLeasesCountAndAreGivenBack() throws Exception {
-        start(10_000, 10_000, 10_000);
-        var leader = cluster.leader();
-        assertThat(ask(leader, SteppedEngine.put("key", "", 0))).isEmpty();
-        long before = used(leader);
-        for (int i = 0; ask(leader, SteppedEngine.put("key", "", 0)).isEmpty(); i++) {
-            assertThat(i).isLessThan(1000);
-        }
-        compactAll(leader);
-        for (int id = 1; ask(leader, SteppedEngine.grant(id, 600)).isEmpty(); id++) {
-            assertThat(id).isLessThan(1000);
-        }
-        for (long id : leader.engine().machine().leases().list()) {
-            assertThat(ask(leader, revoke(id))).isEmpty();
-        }
-        assertThat(used(leader)).isBetween(before, before + 56);
     }
 
     private static InternalRaftRequest.Builder revoke(long id) {
@@ -169,21 +134,30 @@ class MemoryLimitTest {
     }
 
     @Test
-    void usageSurvivesARestartAndEndsWithTheLease() throws Exception {
+    void aLeaseTakesOnlyAsManyKeysAsCanBeDeletedAtOnce() throws Exception {
         start(LIMIT, LIMIT, LIMIT);
         var follower = cluster.follower();
         assertThat(ask(follower, SteppedEngine.grant(7, 600))).isEmpty();
-        fill(follower, 7);
-        long full = used(follower);
+        assertThat(ask(follower, SteppedEngine.grant(8, 600))).isEmpty();
+        for (int i = 0; ask(follower, SteppedEngine.put(key(i), "", 7)).isEmpty(); i++) {
+            assertThat(i).isLessThan(100);
+        }
         follower.stop();
         follower.start();
         cluster.pass(2000);
-        assertThat(used(follower)).isEqualTo(full);
 
-        assertThat(ask(follower, revoke(7))).isEmpty();
-        assertThat(ask(follower, SteppedEngine.put("k", "", 0))).isEmpty();
-        compactAll(follower);
-        assertThat(used(follower)).isLessThan(100);
+        var put = SteppedEngine.put("k", "", 7);
+        var inner = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put.getPut()));
+        var nested = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(inner));
+        assertThat(ask(follower, put)).containsExactly(Refusal.NO_MEMORY);
+        assertThat(ask(follower, InternalRaftRequest.newBuilder().setTxn(nested)))
+                .containsExactly(Refusal.NO_MEMORY);
+        assertThat(ask(follower, SteppedEngine.put("k", "", 8))).isEmpty();
+
+        var delete = DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key(0)));
+        assertThat(ask(follower, InternalRaftRequest.newBuilder().setDeleteRange(delete)))
+                .isEmpty();
+        assertThat(ask(follower, put)).isEmpty();
     }
 
     @Test
@@ -191,7 +165,7 @@ class MemoryLimitTest {
         start(LIMIT, LIMIT, LIMIT);
         var refusals = new ArrayList<Refusal>();
         for (var member : cluster.all.values()) {
-            IntStream.range(0, 200).forEach(i -> refusals.addAll(member.put(member.name + key(i), "").refusals));
+            IntStream.range(0, 200).forEach(i -> refusals.addAll(member.propose(addRole(member.name + key(i))).refusals));
         }
         cluster.settle();
         assertThat(refusals).containsOnly(Refusal.TOO_MANY_REQUESTS);
@@ -201,13 +175,24 @@ class MemoryLimitTest {
     @Test
     void aMemberWithLessMemoryStopsWritesThroughTheOthers() throws Exception {
         start(LIMIT, 100 * LIMIT, 100 * LIMIT);
-        for (int i = 0; i < 200; i++) {
-            var _ = ask(cluster.one("b"), SteppedEngine.put(key(i), "", 0));
+        for (int i = 0; i < 1000; i++) {
+            var _ = ask(cluster.one("b"), SteppedEngine.grant(i + 1, 600));
         }
         for (var member : cluster.all.values()) {
             assertThat(member.engine().machine().alarms().raised(AlarmType.NOSPACE))
                     .isTrue();
             assertThat(used(member)).isEqualTo(used(cluster.one("a"))).isLessThan(LIMIT * 13 / 10);
         }
+    }
+
+    @Test
+    void aMemberWithLessMemoryStopsALeaseFromGrowingThroughTheOthers() throws Exception {
+        start(LIMIT, 100 * LIMIT, 100 * LIMIT);
+        assertThat(ask(cluster.one("b"), SteppedEngine.grant(7, 600))).isEmpty();
+        for (int i = 0; i < 70; i++) {
+            var _ = ask(cluster.one("b"), SteppedEngine.put(key(i), "", 7));
+        }
+        assertThat(cluster.one("b").engine().machine().alarms().raised(AlarmType.NOSPACE))
+                .isTrue();
     }
 }

@@ -1,11 +1,11 @@
-package dev.cetera.mvcc;
+package dev.cetera.index;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// The sorted keys of one node of the [KeyIndex]. Immutable, so copies of a node share them.
+/// The sorted keys of one node of the [MemTable]. Immutable, so copies of a node share them.
 ///
 /// A binary search over the keys themselves would cause a cache miss at each step. The eight bytes after the common
 /// prefix of each key are therefore stored contiguously as numbers, which decide most comparisons:
@@ -97,22 +97,9 @@ final class SortedKeys {
         return new SortedKeys(more, prefixLength, moreHeads);
     }
 
-    SortedKeys without(int at) {
-        var fewer = Arrays.copyOf(keys, keys.length - 1);
-        System.arraycopy(keys, at + 1, fewer, at, fewer.length - at);
-        return new SortedKeys(fewer);
-    }
-
     /// Returns the keys at the positions `[first, end)`.
     SortedKeys between(int first, int end) {
         return new SortedKeys(Arrays.copyOfRange(keys, first, end));
-    }
-
-    /// Returns these keys followed by `greater`.
-    SortedKeys and(SortedKeys greater) {
-        var both = Arrays.copyOf(keys, keys.length + greater.keys.length);
-        System.arraycopy(greater.keys, 0, both, keys.length, greater.keys.length);
-        return new SortedKeys(both);
     }
 
     private static byte[][] inserted(byte[][] old, int at, byte[] key) {

@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,13 +26,11 @@ class SortedKeysTest {
                 if (at < 0) {
                     keys = keys.with(~at, key);
                     twin.add(~at, key);
-                } else if (random.nextBoolean()) {
-                    keys = keys.without(at);
-                    twin.remove(at);
                 }
                 if (random.nextInt(10) == 0) {
                     var middle = random.nextInt(twin.size() + 1);
-                    keys = keys.between(0, middle).and(keys.between(middle, keys.size()));
+                    keys = keys.between(middle, keys.size());
+                    twin.subList(0, middle).clear();
                 }
                 assertThat(content(keys)).as("seed %s", seed).isEqualTo(twin);
             }

@@ -1,0 +1,190 @@
+package dev.cetera.index;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// One node of a [Run]'s tree, searched in its encoded form. Immutable.
+///
+/// ```
+/// block:   kind u32 | count u32 | prefix length u32 | common prefix | count x offset of the element u32 | elements
+/// element: suffix length | key suffix | main + 1, or 0 for the position before all revisions | sub | payload
+/// leaf:    flags | checksum u32 | bytes | create revision | version | lease       only the flags for a marker
+/// branch:  filter length | Bloom filter, only for a child that is a leaf | pointer
+/// ```
+///
+/// Numbers without a width are varints. A branch element's position is above all entries of the previous child, and at
+/// most the first entry of its own.
+final class Block {
+    static final int LEAF = 0;
+    static final int BRANCH = 1;
+    static final int HEADER_BYTES = 3 * Integer.BYTES;
+
+    private static final int TOMBSTONE = 1;
+    private static final int WAS_LIVE = 2;
+    private static final int HAS_RECORD = 4;
+
+    private final byte[] bytes;
+    private final boolean leaf;
+    private final int count;
+    private final int prefixLength;
+
+    Block(byte[] bytes) {
+        var in = new ByteReader(bytes, 0);
+        this.bytes = bytes;
+        this.leaf = in.fixed32() == LEAF;
+        this.count = in.fixed32();
+        this.prefixLength = in.fixed32();
+    }
+
+    static void encodeRevision(ByteWriter out, long main, int sub) {
+        out.varint(main == Long.MAX_VALUE ? 0 : main + 1).varint(main == Long.MAX_VALUE ? 0 : sub);
+    }
+
+    static void encodeVersion(ByteWriter out, KeyVersion version) {
+        boolean hasRecord = version.bytes() > 0;
+        encodeRevision(out, version.main(), version.sub());
+        out.varint((version.tombstone() ? TOMBSTONE : 0)
+                | (version.wasLive() ? WAS_LIVE : 0)
+                | (hasRecord ? HAS_RECORD : 0));
+        if (hasRecord) {
+            out.fixed32(version.checksum()).varint(version.bytes());
+            out.varint(version.createRevision()).varint(version.version()).varint(version.lease());
+        }
+    }
+
+    boolean isLeaf() {
+        return leaf;
+    }
+
+    int count() {
+        return count;
+    }
+
+    /// Returns the first element at or after a position, or [#count] if there is none.
+    int ceiling(byte[] key, long main, int sub) {
+        int found = search(key, main, sub);
+        return found >= 0 ? found : ~found;
+    }
+
+    /// Returns the child whose range contains a position.
+    int childFor(byte[] key, long main, int sub) {
+        int found = search(key, main, sub);
+        return found >= 0 ? found : Math.max(0, ~found - 1);
+    }
+
+    /// Like [Arrays#binarySearch].
+    private int search(byte[] key, long main, int sub) {
+        int side = comparePrefix(key);
+        if (side != 0) {
+            return side > 0 ? ~0 : ~count;
+        }
+        int low = 0;
+        int high = count - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            var in = element(middle);
+            int order = compareSuffix(in, key);
+            if (order == 0) {
+                long stored = in.varint();
+                order = stored == 0
+                        ? KeyVersion.order(Long.MAX_VALUE, Integer.MAX_VALUE, main, sub)
+                        : KeyVersion.order(stored - 1, (int) in.varint(), main, sub);
+            }
+            if (order == 0) {
+                return middle;
+            }
+            if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return ~low;
+    }
+
+    private int comparePrefix(byte[] key) {
+        return Arrays.compareUnsigned(
+                bytes, HEADER_BYTES, HEADER_BYTES + prefixLength, key, 0, Math.min(prefixLength, key.length));
+    }
+
+    private int compareSuffix(ByteReader in, byte[] key) {
+        int length = (int) in.varint();
+        int from = in.skip(length);
+        return Arrays.compareUnsigned(bytes, from, from + length, key, prefixLength, key.length);
+    }
+
+    boolean hasKeyAt(int i, byte[] key) {
+        return comparePrefix(key) == 0 && compareSuffix(element(i), key) == 0;
+    }
+
+    byte[] key(int i) {
+        var in = element(i);
+        int length = (int) in.varint();
+        var key = new byte[prefixLength + length];
+        System.arraycopy(bytes, HEADER_BYTES, key, 0, prefixLength);
+        System.arraycopy(bytes, in.skip(length), key, prefixLength, length);
+        return key;
+    }
+
+    /// Returns an element of a leaf.
+    KeyVersion version(int i) {
+        var in = afterKey(i);
+        long main = in.varint() - 1;
+        int sub = (int) in.varint();
+        long flags = in.varint();
+        boolean tombstone = (flags & TOMBSTONE) != 0;
+        boolean wasLive = (flags & WAS_LIVE) != 0;
+        if ((flags & HAS_RECORD) == 0) {
+            return KeyVersion.marker(main, sub, tombstone, wasLive);
+        }
+        int checksum = in.fixed32();
+        int size = (int) in.varint();
+        return new KeyVersion(main, sub, tombstone, wasLive, in.varint(), in.varint(), in.varint(), size, checksum);
+    }
+
+    /// Adds the delta of a leaf's element if it is not newer than `at`.
+    void count(int i, long at, KeyCount into) {
+        var in = element(i);
+        int length = (int) in.varint();
+        in.skip(length);
+        if (in.varint() - 1 <= at) {
+            in.varint();
+            long flags = in.varint();
+            long delta = ((flags & TOMBSTONE) != 0 ? 0 : 1) - ((flags & WAS_LIVE) != 0 ? 1 : 0);
+            into.add(delta, delta * (prefixLength + length));
+        }
+    }
+
+    /// Returns an element of a branch.
+    BlockPointer child(int i) {
+        var in = afterRevision(i);
+        in.skip((int) in.varint());
+        return BlockPointer.decode(in);
+    }
+
+    /// Like [#child], but returns null if the child's filter rules a key out.
+    @Nullable
+    BlockPointer childWith(int i, byte[] key) {
+        var in = afterRevision(i);
+        int length = (int) in.varint();
+        boolean possible = length == 0 || BloomFilter.mayContain(bytes, in.skip(length), length, BloomFilter.hash(key));
+        return possible ? BlockPointer.decode(in) : null;
+    }
+
+    private ByteReader element(int i) {
+        return new ByteReader(bytes, (int) ByteReader.INT.get(bytes, HEADER_BYTES + prefixLength + i * Integer.BYTES));
+    }
+
+    private ByteReader afterKey(int i) {
+        var in = element(i);
+        in.skip((int) in.varint());
+        return in;
+    }
+
+    private ByteReader afterRevision(int i) {
+        var in = afterKey(i);
+        in.varint();
+        in.varint();
+        return in;
+    }
+}

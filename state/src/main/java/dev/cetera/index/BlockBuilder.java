@@ -1,0 +1,101 @@
+package dev.cetera.index;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/// Collects the elements of one [Block] in order, and encodes it. Reusable. Confined to one thread.
+final class BlockBuilder {
+    private final int kind;
+    private final List<byte[]> keys = new ArrayList<>();
+
+    /// Everything after the key of each element. The next field has their end offsets.
+    private final ByteWriter bodies = new ByteWriter();
+
+    private int[] bodyEnds = new int[64];
+
+    /// The size of the elements and their offsets without prefix compression.
+    private long plainBytes;
+
+    private KeyCount delta = new KeyCount();
+    private long minRevision = Long.MAX_VALUE;
+    private long maxRevision = -1;
+
+    /// @param kind [Block#LEAF] or [Block#BRANCH]
+    BlockBuilder(int kind) {
+        this.kind = kind;
+    }
+
+    int count() {
+        return keys.size();
+    }
+
+    /// Returns an upper bound on the size of the block with one more element.
+    long sizeWith(byte[] key, ByteWriter body) {
+        long saved = keys.isEmpty() ? 0 : (long) keys.size() * commonPrefix(keys.getFirst(), key);
+        return Block.HEADER_BYTES + plainBytes + elementBytes(key, body) - saved;
+    }
+
+    /// Adds an element. The last four arguments summarize it, as in [BlockPointer].
+    void add(byte[] key, ByteWriter body, long keysDelta, long bytesDelta, long lowest, long highest) {
+        if (keys.size() == bodyEnds.length) {
+            bodyEnds = Arrays.copyOf(bodyEnds, 2 * bodyEnds.length);
+        }
+        bodyEnds[keys.size()] = bodies.bytes(body.array(), 0, body.size()).size();
+        keys.add(key);
+        plainBytes += elementBytes(key, body);
+        delta.add(keysDelta, bytesDelta);
+        minRevision = Math.min(minRevision, lowest);
+        maxRevision = Math.max(maxRevision, highest);
+    }
+
+    /// Appends the block, which must not be empty, and resets this builder.
+    ///
+    /// @param offset the block's position in its file
+    BlockPointer finish(ByteWriter out, long offset) {
+        int start = out.size();
+        int prefix = commonPrefix(keys.getFirst(), keys.getLast());
+        out.fixed32(kind).fixed32(keys.size()).fixed32(prefix).bytes(keys.getFirst(), 0, prefix);
+        int elementAt = Block.HEADER_BYTES + prefix + keys.size() * Integer.BYTES;
+        for (int i = 0; i < keys.size(); i++) {
+            int suffix = keys.get(i).length - prefix;
+            out.fixed32(elementAt);
+            elementAt += ByteWriter.varintSize(suffix) + suffix + bodyEnds[i] - bodyStart(i);
+        }
+        for (int i = 0; i < keys.size(); i++) {
+            int suffix = keys.get(i).length - prefix;
+            out.varint(suffix).bytes(keys.get(i), prefix, suffix);
+            out.bytes(bodies.array(), bodyStart(i), bodyEnds[i] - bodyStart(i));
+        }
+        int length = out.size() - start;
+        var crc = new CRC32C();
+        crc.update(out.array(), start, length);
+        var pointer = new BlockPointer(
+                offset, length, (int) crc.getValue(), delta.keys(), delta.keyBytes(), minRevision, maxRevision);
+        reset();
+        return pointer;
+    }
+
+    private void reset() {
+        keys.clear();
+        bodies.clear();
+        plainBytes = 0;
+        delta = new KeyCount();
+        minRevision = Long.MAX_VALUE;
+        maxRevision = -1;
+    }
+
+    private int bodyStart(int i) {
+        return i == 0 ? 0 : bodyEnds[i - 1];
+    }
+
+    private static int elementBytes(byte[] key, ByteWriter body) {
+        return Integer.BYTES + ByteWriter.varintSize(key.length) + key.length + body.size();
+    }
+
+    static int commonPrefix(byte[] one, byte[] other) {
+        int mismatch = Arrays.mismatch(one, other);
+        return mismatch < 0 ? one.length : mismatch;
+    }
+}

@@ -1,0 +1,62 @@
+package dev.cetera.index;
+
+import org.jspecify.annotations.Nullable;
+
+/// A set-associative cache of blocks, of a fixed size. Leaves give way to branches, which hold the Bloom filters.
+///
+/// Thread-safe without synchronization: slots hold immutable objects, and a lost update only causes a miss.
+final class BlockCache {
+    private static final int WAYS = 4;
+
+    /// The heap usage of a cached block beyond its bytes.
+    private static final int OVERHEAD_BYTES = 96;
+
+    private record Slot(Run run, long offset, Block block) {}
+
+    private final int maxBlockBytes;
+    private final @Nullable Slot[] slots;
+
+    BlockCache(long bytes, int maxBlockBytes) {
+        this.maxBlockBytes = maxBlockBytes;
+        this.slots = new Slot[WAYS * Math.clamp(bytes / (maxBlockBytes + OVERHEAD_BYTES) / WAYS, 1, 1 << 24)];
+    }
+
+    @Nullable
+    Block get(Run run, long offset) {
+        int first = firstSlot(run, offset);
+        for (int i = first; i < first + WAYS; i++) {
+            var slot = slots[i];
+            if (slot != null && slot.offset == offset && slot.run.number() == run.number()) {
+                return slot.block;
+            }
+        }
+        return null;
+    }
+
+    /// Adds a block, unless very long keys make it larger than the block size.
+    void put(Run run, BlockPointer pointer, Block block) {
+        if (pointer.length() > maxBlockBytes) {
+            return;
+        }
+        int first = firstSlot(run, pointer.offset());
+        int rotation = pointer.checksum() & (WAYS - 1);
+        int victim = first + (block.isLeaf() ? 0 : rotation);
+        for (int way = 0; way < WAYS; way++) {
+            int i = first + (way + rotation) % WAYS;
+            var slot = slots[i];
+            if (slot == null || slot.run.isClosed()) {
+                victim = i;
+                break;
+            }
+            if (slot.block.isLeaf()) {
+                victim = i;
+            }
+        }
+        slots[victim] = new Slot(run, pointer.offset(), block);
+    }
+
+    private int firstSlot(Run run, long offset) {
+        long hash = (offset + (run.number() << 40)) * 0x9e3779b97f4a7c15L;
+        return WAYS * (int) (((hash >>> 32) * (slots.length / WAYS)) >>> 32);
+    }
+}

@@ -1,0 +1,45 @@
+package dev.cetera.index;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
+/// Reads numbers from bytes whose checksum has been verified: protobuf's varints, and little-endian integers. Confined
+/// to one thread.
+final class ByteReader {
+    static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+
+    private final byte[] bytes;
+    private int position;
+
+    ByteReader(byte[] bytes, int position) {
+        this.bytes = bytes;
+        this.position = position;
+    }
+
+    long varint() {
+        long value = 0;
+        for (int shift = 0; ; shift += 7) {
+            byte next = bytes[position++];
+            value |= (next & 0x7fL) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+    }
+
+    long signedVarint() {
+        long value = varint();
+        return (value >>> 1) ^ -(value & 1);
+    }
+
+    int fixed32() {
+        return (int) INT.get(bytes, skip(Integer.BYTES));
+    }
+
+    /// Skips bytes, and returns the position of the first.
+    int skip(int length) {
+        position += length;
+        return position - length;
+    }
+}

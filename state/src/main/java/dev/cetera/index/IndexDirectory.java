@@ -1,0 +1,178 @@
+package dev.cetera.index;
+
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
+import dev.cetera.disk.OpenMode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The directory of the index's files, and their cache. It is created with the first file. While a received snapshot is
+/// installed, two indexes share it. Thread-safe.
+public final class IndexDirectory {
+    private static final String SUFFIX = ".run";
+    private static final Pattern NAME = Pattern.compile("[0-7][0-9a-f]{15}\\.run");
+
+    private final Disk disk;
+    private final Path path;
+    private final IndexLimits limits;
+    private final BlockCache cache;
+    private final AtomicLong nextNumber = new AtomicLong(1);
+    private final Set<Path> damagedFiles = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable CorruptionException damage;
+
+    /// Reads and writes nothing.
+    public IndexDirectory(Disk disk, Path path, IndexLimits limits) {
+        this.disk = disk;
+        this.path = path;
+        this.limits = limits;
+        this.cache = new BlockCache(limits.cacheBytes(), limits.blockBytes());
+    }
+
+    IndexLimits limits() {
+        return limits;
+    }
+
+    BlockCache cache() {
+        return cache;
+    }
+
+    private Path file(long number) {
+        return path.resolve(HexFormat.of().toHexDigits(number) + SUFFIX);
+    }
+
+    /// Opens a run, or returns null if its file is missing, damaged at its end, or not the one named.
+    @Nullable
+    Run open(Checkpoint.RunId id, OpenMode mode) throws IOException {
+        if (!disk.exists(file(id.number()))) {
+            return null;
+        }
+        var file = disk.open(file(id.number()), mode);
+        Run run = null;
+        try {
+            var bytes = new byte[Footer.BYTES];
+            long size = file.size();
+            file.read(ByteBuffer.wrap(bytes), Math.max(0, size - Footer.BYTES));
+            var footer = Footer.decode(bytes);
+            var root = footer == null || footer.checksum() != id.checksum() ? null : Run.read(file, footer.root());
+            run = footer == null || root == null ? null : new Run(this, id.number(), file, footer, root);
+            return run;
+        } finally {
+            if (run == null) {
+                file.close();
+            }
+        }
+    }
+
+    /// Deletes all runs except the given ones. The caller must hold the lock on the backend.
+    void deleteAllBut(Collection<Run> kept) throws IOException {
+        for (var name : disk.exists(path) ? disk.list(path) : Set.<String>of()) {
+            if (NAME.matcher(name).matches()) {
+                long number = HexFormat.fromHexDigitsToLong(name, 0, name.length() - SUFFIX.length());
+                nextNumber.accumulateAndGet(number + 1, Math::max);
+                if (kept.stream().noneMatch(run -> run.number() == number)) {
+                    delete(number);
+                }
+            }
+        }
+    }
+
+    void delete(long number) throws IOException {
+        if (disk.exists(file(number))) {
+            disk.delete(file(number));
+        }
+    }
+
+    /// Records that a block has a wrong checksum, and returns the exception to throw.
+    CorruptionException damaged(Path file, long offset) {
+        var found = new CorruptionException(
+                file, offset, "checksum mismatch in the key index; the next start rebuilds it from the backend");
+        damage = found;
+        if (damagedFiles.add(file)) {
+            try {
+                disk.delete(file);
+            } catch (IOException failed) {
+                found.addSuppressed(failed);
+            }
+        }
+        return found;
+    }
+
+    /// Throws if any thread has found a damaged block.
+    void requireIntact() throws CorruptionException {
+        var found = damage;
+        if (found != null) {
+            throw found;
+        }
+    }
+
+    NewRun create() throws IOException {
+        if (!disk.exists(path)) {
+            disk.createDirectories(path);
+            disk.syncDirectory(path.resolveSibling(""));
+        }
+        long number = nextNumber.getAndIncrement();
+        return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW));
+    }
+
+    /// A run that is being written. Closing it deletes the file unless [#finish] has returned a run.
+    final class NewRun implements Closeable {
+        private final long number;
+        private final DiskFile file;
+        private final RunWriter writer;
+        private boolean done;
+
+        private NewRun(long number, DiskFile file) {
+            this.number = number;
+            this.file = file;
+            this.writer = new RunWriter(file, limits.blockBytes());
+        }
+
+        void add(byte[] key, KeyVersion version) throws IOException {
+            writer.add(key, version);
+        }
+
+        /// Makes the run durable and returns it, or null if it has no entry.
+        @Nullable
+        Run finish() throws IOException {
+            var footer = writer.finish();
+            if (footer == null) {
+                return null;
+            }
+            disk.syncDirectory(path);
+            var root = Run.read(file, footer.root());
+            if (root == null) {
+                throw damaged(file.path(), footer.root().offset());
+            }
+            done = true;
+            return new Run(IndexDirectory.this, number, file, footer, root);
+        }
+
+        /// Closes the file but leaves it for the next start to delete, because a failed member writes nothing.
+        void abandon() throws IOException {
+            if (!done) {
+                done = true;
+                file.close();
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            if (!done) {
+                done = true;
+                try (file) {
+                    delete(number);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,260 @@
+package dev.cetera.index;
+
+import dev.cetera.disk.DiskFullException;
+import dev.cetera.schema.Backend;
+import dev.cetera.schema.RecordSums;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Writes the files of a [KeyIndex]: flushes frozen memtables, merges runs, and records the result in the backend.
+/// Confined to one thread at a time, except where noted.
+///
+/// A run is durable before a commit of the backend names it, and is deleted only after a commit no longer does.
+public final class IndexMaintenance {
+    /// All runs are merged when one entry in this many is obsolete.
+    private static final int OBSOLETE_DIVISOR = 3;
+
+    /// The steps without merging after a merge has filled the disk, about a minute.
+    private static final int STEPS_AFTER_FULL_DISK = 600;
+
+    /// A merge in progress.
+    ///
+    /// @param obsolete the estimate of obsolete entries at its start
+    private record Job(List<Run> inputs, IndexDirectory.NewRun output, Merge merge, long obsolete) {}
+
+    private final IndexDirectory directory;
+    private final Supplier<List<Frozen>> frozen;
+
+    /// A stack: each merge has only newer runs than those below it, and goes first because it is smaller.
+    private final ArrayDeque<Job> jobs = new ArrayDeque<>();
+
+    /// The files that the committed checkpoint may still name, but the next one does not.
+    private final List<Long> retired = new ArrayList<>();
+
+    private volatile RunSet runs;
+    private volatile long irregularRevision;
+    private long obsolete;
+    private int pausedSteps;
+
+    /// Null while the index is being rebuilt.
+    private @Nullable Backend backend;
+
+    private long generation;
+
+    /// Whether the backend has yet to commit the latest checkpoint.
+    private boolean uncommitted;
+
+    private boolean closed;
+
+    IndexMaintenance(IndexDirectory directory, Checkpoint checkpoint, List<Run> runs, Supplier<List<Frozen>> frozen) {
+        this.directory = directory;
+        this.frozen = frozen;
+        this.runs = new RunSet(runs, checkpoint.revision(), checkpoint.purgedRevision());
+        this.irregularRevision = checkpoint.irregularRevision();
+        this.obsolete = checkpoint.obsolete();
+    }
+
+    /// Returns the latest runs. Thread-safe.
+    RunSet runs() {
+        return runs;
+    }
+
+    /// See [Checkpoint]. Thread-safe.
+    public long purgedRevision() {
+        return runs.purgedRevision();
+    }
+
+    /// See [Checkpoint]. Thread-safe.
+    public long irregularRevision() {
+        return irregularRevision;
+    }
+
+    /// Returns the main revision up to which the entries are in runs. Thread-safe.
+    public long flushedRevision() {
+        return runs.revision();
+    }
+
+    /// Records what a rebuild has found; see [Checkpoint].
+    public void rebuilt(long purgedRevision, long newIrregularRevision) {
+        irregularRevision = newIrregularRevision;
+        publish(runs.runs(), runs.revision(), purgedRevision, sums -> sums);
+    }
+
+    /// Starts recording checkpoints in the backend's current file.
+    ///
+    /// @param unflushed the checksum of that file's records that are only in memtables
+    void attach(Backend target, RecordSums unflushed) {
+        backend = target;
+        generation = target.generation();
+        annotate(_ -> unflushed);
+        uncommitted = !runs.runs().isEmpty();
+    }
+
+    /// Does a bounded amount of work. After a [DiskFullException] it may be called again.
+    ///
+    /// @return false if there was nothing to do
+    public boolean step() throws IOException {
+        directory.requireIntact();
+        boolean worked = flush();
+        if (pausedSteps > 0 && runs.runs().size() < Checkpoint.MAX_RUNS) {
+            pausedSteps--;
+        } else {
+            worked |= merge();
+        }
+        if (uncommitted && backend != null) {
+            backend.commit();
+            uncommitted = false;
+            worked = true;
+        }
+        while (!retired.isEmpty()) {
+            directory.delete(retired.removeLast());
+        }
+        return worked;
+    }
+
+    /// Writes the frozen memtables whose records are committed to one run.
+    private boolean flush() throws IOException {
+        long committed = backend == null ? Long.MAX_VALUE : backend.committedRevision();
+        var roots = new ArrayList<MemTable.Root>();
+        var flushedSums = new ArrayList<RecordSums>();
+        for (var table : frozen.get()) {
+            if (table.root().maxRevision() > runs.revision() && table.root().maxRevision() <= committed) {
+                roots.add(table.root());
+                flushedSums.add(table.sums());
+            }
+        }
+        if (roots.isEmpty() || runs.runs().size() >= Checkpoint.MAX_RUNS) {
+            return false;
+        }
+        try (var output = directory.create()) {
+            var _ = new Merge(roots, output, runs.purgedRevision()).step(Long.MAX_VALUE);
+            replace(List.of(), output.finish(), roots.getFirst().maxRevision(), sums -> flushedSums.stream()
+                    .reduce(sums, RecordSums::minus));
+        }
+        return true;
+    }
+
+    private boolean merge() throws IOException {
+        try {
+            startMerge();
+            var job = jobs.peek();
+            if (job != null && job.merge.step(directory.limits().mergedEntries())) {
+                finish(job);
+            }
+            return job != null;
+        } catch (DiskFullException full) {
+            pausedSteps = STEPS_AFTER_FULL_DISK;
+            cancelMerges();
+            throw full;
+        }
+    }
+
+    /// Merges each run with all newer ones once these are together as large. There are then about log n runs, and each
+    /// entry is written about log n times.
+    private void startMerge() throws IOException {
+        var all = runs.runs();
+        var idle = jobs.isEmpty() ? all : all.subList(0, all.indexOf(jobs.element().inputs.getFirst()));
+        int count = 0;
+        long newer = 0;
+        for (int i = 0; i < idle.size(); i++) {
+            long entries = idle.get(i).footer().entries();
+            count = newer >= entries ? i + 1 : count;
+            newer += entries;
+        }
+        if (jobs.isEmpty() && (obsolete * OBSOLETE_DIVISOR >= newer || all.size() >= Checkpoint.MAX_RUNS)) {
+            count = all.size();
+        }
+        if (count > 0) {
+            var inputs = List.copyOf(idle.subList(0, count));
+            var output = directory.create();
+            jobs.push(new Job(inputs, output, new Merge(inputs, output, runs.purgedRevision()), obsolete));
+        }
+    }
+
+    private void finish(Job job) throws IOException {
+        var merged = job.output.finish();
+        jobs.pop().output.close();
+        long dropped = job.inputs.stream().mapToLong(run -> run.footer().entries()).sum()
+                - (merged == null ? 0 : merged.footer().entries());
+        boolean includesOldest = job.inputs.contains(runs.runs().getLast());
+        obsolete = Math.max(0, obsolete - (includesOldest ? job.obsolete : dropped));
+        replace(job.inputs, merged, runs.revision(), sums -> sums);
+    }
+
+    private void cancelMerges() throws IOException {
+        while (!jobs.isEmpty()) {
+            jobs.pop().output.close();
+        }
+    }
+
+    /// Puts a new run in the place of adjacent ones, or first if there are none.
+    private void replace(List<Run> inputs, @Nullable Run output, long revision, UnaryOperator<RecordSums> unflushed) {
+        var next = new ArrayList<>(runs.runs());
+        int at = inputs.isEmpty() ? 0 : next.indexOf(inputs.getFirst());
+        next.subList(at, at + inputs.size()).clear();
+        inputs.forEach(run -> retired.add(run.number()));
+        if (output != null) {
+            next.add(at, output);
+        }
+        publish(next, revision, runs.purgedRevision(), unflushed);
+        if (output != null) {
+            output.release();
+        }
+    }
+
+    /// Records that a compaction has finished in the backend.
+    ///
+    /// @param removed the number of records that it removed
+    public void purged(long revision, long removed) {
+        obsolete += removed;
+        publish(runs.runs(), runs.revision(), Math.max(revision, runs.purgedRevision()), sums -> sums);
+    }
+
+    private void publish(List<Run> next, long revision, long purgedRevision, UnaryOperator<RecordSums> unflushed) {
+        var previous = runs;
+        runs = new RunSet(next, revision, purgedRevision);
+        previous.release();
+        annotate(unflushed);
+    }
+
+    private void annotate(UnaryOperator<RecordSums> unflushed) {
+        if (backend != null) {
+            var files = runs.runs().stream()
+                    .map(run -> new Checkpoint.RunId(run.number(), run.footer().checksum()))
+                    .toList();
+            var checkpoint =
+                    new Checkpoint(runs.revision(), runs.purgedRevision(), irregularRevision, obsolete, files).encode();
+            uncommitted = backend.annotate(
+                    generation, before -> before.withCheckpoint(checkpoint, unflushed.apply(before.unindexed())));
+        }
+    }
+
+    /// Deletes all files, after the backend has been replaced.
+    public void discard() throws IOException {
+        try {
+            cancelMerges();
+            runs.runs().forEach(run -> retired.add(run.number()));
+            for (long number : retired) {
+                directory.delete(number);
+            }
+        } finally {
+            close();
+        }
+    }
+
+    /// Closes the files without writing.
+    public void close() throws IOException {
+        if (!closed) {
+            closed = true;
+            runs.release();
+            for (var job : jobs) {
+                job.output.abandon();
+            }
+        }
+    }
+}

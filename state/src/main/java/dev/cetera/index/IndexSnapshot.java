@@ -1,0 +1,110 @@
+package dev.cetera.index;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// The index at one time. Immutable. A thread other than the applier must [#retain] it while it reads.
+///
+/// Results are right for revisions from [#purgedRevision] on. Older entries may be present or absent.
+public final class IndexSnapshot {
+    private final MemTable.Root active;
+    private final Layer[] older;
+    private final RunSet runs;
+    private final IndexLimits limits;
+
+    IndexSnapshot(MemTable.Root active, Layer[] older, RunSet runs, IndexLimits limits) {
+        this.active = active;
+        this.older = older;
+        this.runs = runs;
+        this.limits = limits;
+    }
+
+    /// Keeps the files open until [#release]. Returns false if they are closed because a newer snapshot has others.
+    public boolean retain() {
+        return runs.retain();
+    }
+
+    public void release() {
+        runs.release();
+    }
+
+    /// Returns whether [#retain] would fail.
+    public boolean isReleased() {
+        return runs.isReleased();
+    }
+
+    /// Returns the revision of the compaction up to which obsolete entries may have been dropped.
+    public long purgedRevision() {
+        return runs.purgedRevision();
+    }
+
+    /// Returns the number of entries in files, including obsolete ones.
+    public long storedEntries() {
+        return runs.entries();
+    }
+
+    /// Returns the key's newest version at or before a main revision, which may be a tombstone; or null.
+    public @Nullable KeyVersion asOf(byte[] key, long main) throws IOException {
+        return floor(key, main, Integer.MAX_VALUE, -1);
+    }
+
+    /// Returns the version of the key that precedes a revision, or null.
+    public @Nullable KeyVersion before(byte[] key, long main, int sub) throws IOException {
+        return floor(key, main, sub - 1, -1);
+    }
+
+    /// Returns the key's version at exactly this revision, or null.
+    public @Nullable KeyVersion at(byte[] key, long main, int sub) throws IOException {
+        var version = floor(key, main, sub, main);
+        return version != null && version.isAt(main, sub) ? version : null;
+    }
+
+    /// Searches the layers that have revisions in `[since, main]`.
+    private @Nullable KeyVersion floor(byte[] key, long main, int sub, long since) throws IOException {
+        var found = active.minRevision() <= main ? active.floor(key, main, sub) : null;
+        for (int i = 0; found == null && i < older.length && older[i].maxRevision() >= since; i++) {
+            found = older[i].minRevision() <= main ? older[i].floor(key, main, sub) : null;
+        }
+        return found;
+    }
+
+    /// Counts the keys in `[first, end)` that are live at a revision. A null bound is open. It takes logarithmic time,
+    /// plus a scan of the blocks in the range that have revisions both before and after `at`.
+    public KeyCount count(byte @Nullable [] first, byte @Nullable [] end, long at) throws IOException {
+        var count = new KeyCount();
+        if (first == null || end == null || Arrays.compareUnsigned(first, end) < 0) {
+            active.count(first, end, at, count);
+            for (var layer : older) {
+                if (layer.minRevision() <= at) {
+                    layer.count(first, end, at, count);
+                }
+            }
+        }
+        return count;
+    }
+
+    /// Returns a cursor over the keys in `[first, end)` that are live at a revision.
+    public KeyCursor live(byte[] first, byte[] end, long at) {
+        long newest = Math.max(active.maxRevision(), older.length == 0 ? -1 : older[0].maxRevision());
+        // Skipping relies on counts, which are cheap only at the newest revision.
+        int skipAfter = at >= newest ? limits.scannedTombstones() : Integer.MAX_VALUE;
+        return new KeyCursor(this, entries(-1, at), first, end, at, skipAfter);
+    }
+
+    /// Returns a cursor over the newest versions of the keys in `[first, end)`, including tombstones. It has at least
+    /// the keys that changed at or after revision `since`.
+    public KeyCursor changedSince(byte[] first, byte[] end, long since) {
+        return new KeyCursor(this, entries(since, Long.MAX_VALUE), first, end, Long.MAX_VALUE, KeyCursor.ALL_KEYS);
+    }
+
+    /// Returns a cursor over the layers that have revisions in `[lowest, highest]`.
+    private MergingCursor entries(long lowest, long highest) {
+        var layers = new ArrayList<Layer>(older.length + 1);
+        layers.add(active);
+        layers.addAll(Arrays.asList(older));
+        layers.removeIf(layer -> layer.maxRevision() < lowest || layer.minRevision() > highest);
+        return new MergingCursor(layers);
+    }
+}

@@ -1,0 +1,238 @@
+package dev.cetera.index;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.schema.Backend;
+import dev.cetera.schema.RecordSums;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The writer's side of the index. Confined to the applier, except where noted. It never writes a file: it freezes full
+/// memtables for its [IndexMaintenance], and drops them once that has flushed them.
+public final class KeyIndex {
+    /// A memtable also counts this fraction of its records' size, because a restart reads them again.
+    private static final int RECORD_BYTES_DIVISOR = 8;
+
+    /// Runs are verified completely at startup, newest first, up to this total size.
+    private static final long VERIFIED_BYTES = 16 << 20;
+
+    private final IndexLimits limits;
+    private final IndexMaintenance maintenance;
+
+    private MemTable active;
+    private long activeRecordBytes;
+    private RecordSums activeSums = RecordSums.EMPTY;
+
+    /// Newest first.
+    private volatile List<Frozen> frozen = List.of();
+
+    /// The runs in use, which may be older than those of the maintenance.
+    private RunSet runs;
+
+    /// The frozen memtables and the runs, newest first.
+    private Layer[] older = {};
+
+    private volatile long frozenBytes;
+    private volatile long heapBytes;
+    private long runBytes;
+    private boolean closed;
+
+    private KeyIndex(IndexDirectory directory, Checkpoint checkpoint, List<Run> opened) {
+        limits = directory.limits();
+        maintenance = new IndexMaintenance(directory, checkpoint, opened, () -> frozen);
+        active = new MemTable(limits.fanout());
+        runs = maintenance.runs();
+        var _ = runs.retain();
+        layersChanged();
+    }
+
+    /// Returns an index without entries.
+    public static KeyIndex empty(IndexDirectory directory) {
+        return new KeyIndex(directory, Checkpoint.EMPTY, List.of());
+    }
+
+    /// Opens the files that a checkpoint names and deletes all others. The caller must hold the lock on the backend.
+    ///
+    /// @return null if the checkpoint is unreadable, or a file is missing or damaged
+    public static @Nullable KeyIndex open(IndexDirectory directory, ByteString checkpoint) throws IOException {
+        var index = open(directory, checkpoint, OpenMode.WRITE, VERIFIED_BYTES);
+        try {
+            directory.deleteAllBut(index == null ? List.of() : index.runs.runs());
+        } catch (IOException e) {
+            if (index != null) {
+                index.close();
+            }
+            throw e;
+        }
+        return index;
+    }
+
+    /// Like [#open(IndexDirectory,ByteString)], but changes nothing and verifies every block.
+    public static @Nullable KeyIndex inspect(IndexDirectory directory, ByteString checkpoint) throws IOException {
+        return open(directory, checkpoint, OpenMode.READ, Long.MAX_VALUE);
+    }
+
+    private static @Nullable KeyIndex open(IndexDirectory directory, ByteString bytes, OpenMode mode, long verified)
+            throws IOException {
+        var checkpoint = Checkpoint.decode(bytes);
+        if (checkpoint == null) {
+            return null;
+        }
+        var opened = new ArrayList<Run>();
+        try {
+            long total = 0;
+            for (var id : checkpoint.files()) {
+                var run = directory.open(id, mode);
+                if (run == null) {
+                    return null;
+                }
+                opened.add(run);
+                total += run.fileBytes();
+                if (total <= verified && !run.isIntact()) {
+                    return null;
+                }
+            }
+            return new KeyIndex(directory, checkpoint, opened);
+        } finally {
+            opened.forEach(Run::release);
+        }
+    }
+
+    /// Thread-safe.
+    public IndexMaintenance maintenance() {
+        return maintenance;
+    }
+
+    /// Starts recording checkpoints in the backend's current file, whose records must all have been added.
+    public void attach(Backend backend) {
+        var _ = refresh();
+        maintenance.attach(backend, unflushedSums());
+    }
+
+    /// Returns the checksum of the records whose entries are in memtables.
+    private RecordSums unflushedSums() {
+        return frozen.stream().map(Frozen::sums).reduce(activeSums, RecordSums::plus);
+    }
+
+    /// Adds the entry for a backend record. The key must not be modified afterward.
+    public void addRecord(byte[] key, KeyVersion version) {
+        activeRecordBytes += version.bytes();
+        activeSums = activeSums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
+        active.add(key, version);
+    }
+
+    /// Adds an entry that has no record of its own; see [KeyVersion#marker].
+    public void addMarker(byte[] key, KeyVersion version) {
+        active.add(key, version);
+    }
+
+    /// Ends a main revision.
+    ///
+    /// @return whether the memtable was full, and is now frozen
+    public boolean endRevision() {
+        boolean full = activeBytes() >= limits.memTableBytes();
+        if (full) {
+            freeze();
+        }
+        return full;
+    }
+
+    /// Freezes the memtable if it has entries up to `revision`. Must be called between revisions.
+    ///
+    /// @return the [IndexMaintenance#flushedRevision] from which all such entries are in runs
+    public long freezeThrough(long revision) {
+        if (active.peek().minRevision() <= revision) {
+            freeze();
+        }
+        var current = frozen;
+        return current.isEmpty() ? runs.revision() : current.getFirst().root().maxRevision();
+    }
+
+    private long activeBytes() {
+        return active.bytes() + activeRecordBytes / RECORD_BYTES_DIVISOR;
+    }
+
+    private void freeze() {
+        var more = new ArrayList<>(frozen);
+        more.addFirst(new Frozen(active.root(), activeBytes(), activeSums));
+        frozen = List.copyOf(more);
+        active = new MemTable(limits.fanout());
+        activeRecordBytes = 0;
+        activeSums = RecordSums.EMPTY;
+        layersChanged();
+    }
+
+    /// Switches to the latest runs, and drops the memtables that they contain. The previous runs are released only after
+    /// `publish` has run, so that readers always find a snapshot that they can retain.
+    ///
+    /// @return whether anything changed
+    public boolean refresh(Runnable publish) {
+        var previous = runs;
+        var latest = maintenance.runs();
+        if (latest.equals(previous) || !latest.retain()) {
+            return false;
+        }
+        runs = latest;
+        frozen = frozen.stream()
+                .filter(table -> table.root().maxRevision() > latest.revision())
+                .toList();
+        layersChanged();
+        publish.run();
+        previous.release();
+        return true;
+    }
+
+    /// Like [#refresh(Runnable)], for an index without readers.
+    public boolean refresh() {
+        return refresh(() -> {});
+    }
+
+    private void layersChanged() {
+        var layers = new ArrayList<Layer>();
+        frozen.forEach(table -> layers.add(table.root()));
+        layers.addAll(runs.runs());
+        older = layers.toArray(Layer[]::new);
+        frozenBytes = frozen.stream().mapToLong(Frozen::bytes).sum();
+        runBytes = runs.fileBytes();
+    }
+
+    /// Returns an immutable snapshot.
+    public IndexSnapshot snapshot() {
+        long bytes = Math.min(limits.heapBytes(), active.bytes() + frozenBytes + runBytes);
+        if (bytes != heapBytes) {
+            heapBytes = bytes;
+        }
+        return new IndexSnapshot(active.root(), older, runs, limits);
+    }
+
+    /// Returns the current contents without taking a snapshot. Valid until the next change.
+    public IndexSnapshot peek() {
+        return new IndexSnapshot(active.peek(), older, runs, limits);
+    }
+
+    /// Returns the heap that the index may use at its current size, which has a fixed maximum. Thread-safe.
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    /// Returns whether so many memtables wait to be flushed that writes must stop. Thread-safe.
+    public boolean isBehind() {
+        return frozenBytes > (IndexLimits.MEM_TABLES - 1) * limits.memTableBytes();
+    }
+
+    /// Releases the applier's runs. The files stay open for readers and for the maintenance.
+    public void release() {
+        if (!closed) {
+            closed = true;
+            runs.release();
+        }
+    }
+
+    /// Closes the files without writing. The maintenance must have stopped.
+    public void close() throws IOException {
+        release();
+        maintenance.close();
+    }
+}

@@ -1,0 +1,340 @@
+package dev.cetera.index;
+
+import dev.cetera.heap.HeapSize;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The recent entries of the index: a copy-on-write B-tree that maps keys to their [VersionList]s. Confined to the
+/// applier; the [Root]s that it returns are immutable and can be read from any thread.
+///
+/// Each node records the epoch in which it was created. Nodes of the current epoch are unpublished and are modified in
+/// place; all others are copied first. [#root] starts a new epoch, so the tree that it returns never changes.
+final class MemTable {
+    /// A [KeyVersion], its list element, and its share of the nodes.
+    private static final long ENTRY_BYTES = 120;
+
+    private final int fanout;
+
+    private long epoch;
+    private long bytes;
+    private long minRevision = Long.MAX_VALUE;
+    private Node top = new Leaf(0, SortedKeys.NONE, new VersionList[0]);
+
+    /// The right half of the node that the last insertion split. The next field is its separator key.
+    private @Nullable Node splitRight;
+
+    private byte[] splitSeparator = {};
+
+    MemTable(int fanout) {
+        this.fanout = fanout;
+    }
+
+    /// Returns an immutable snapshot.
+    Root root() {
+        epoch++;
+        return peek();
+    }
+
+    /// Returns the current contents without taking a snapshot. Valid until the next change.
+    Root peek() {
+        return new Root(top, minRevision);
+    }
+
+    /// Returns the estimated heap usage, which is 0 only if there is no entry.
+    long bytes() {
+        return bytes;
+    }
+
+    /// Adds a version that is newer than all others of the key. The key must not be modified afterward.
+    void add(byte[] key, KeyVersion version) {
+        bytes += ENTRY_BYTES;
+        minRevision = Math.min(minRevision, version.main());
+        top = add(top, key, version);
+        if (splitRight != null) {
+            top = new Branch(epoch, SortedKeys.of(splitSeparator), new Node[] {top, splitRight}).summarized();
+            splitRight = null;
+        }
+    }
+
+    private Node add(Node node, byte[] key, KeyVersion version) {
+        var owned = node.epoch == epoch ? node : node.copy(epoch);
+        owned.include(version.delta(), (long) version.delta() * key.length, version.main());
+        switch (owned) {
+            case Leaf leaf -> addTo(leaf, key, version);
+            case Branch branch -> {
+                int i = branch.childFor(key);
+                branch.children[i] = add(branch.children[i], key, version);
+                if (splitRight != null) {
+                    insertChild(branch, i + 1, splitRight);
+                }
+            }
+        }
+        return owned;
+    }
+
+    private void addTo(Leaf leaf, byte[] key, KeyVersion version) {
+        int i = leaf.keys.search(key);
+        if (i >= 0) {
+            leaf.lists[i] = new VersionList(version, leaf.lists[i]);
+            return;
+        }
+        bytes += HeapSize.ofArray(key.length);
+        leaf.keys = leaf.keys.with(~i, key);
+        leaf.lists = inserted(leaf.lists, ~i, new VersionList(version, null));
+        int size = leaf.lists.length;
+        if (size > fanout) {
+            int half = size / 2;
+            splitRight = new Leaf(epoch, leaf.keys.between(half, size), Arrays.copyOfRange(leaf.lists, half, size))
+                    .summarized();
+            splitSeparator = leaf.keys.get(half);
+            leaf.keys = leaf.keys.between(0, half);
+            leaf.lists = Arrays.copyOf(leaf.lists, half);
+            leaf.subtract(splitRight);
+        }
+    }
+
+    private void insertChild(Branch branch, int at, Node child) {
+        splitRight = null;
+        branch.children = inserted(branch.children, at, child);
+        branch.keys = branch.keys.with(at - 1, splitSeparator);
+        int size = branch.children.length;
+        if (size > fanout) {
+            int half = size / 2;
+            var moved = Arrays.copyOfRange(branch.children, half, size);
+            splitRight = new Branch(epoch, branch.keys.between(half, size - 1), moved).summarized();
+            splitSeparator = branch.keys.get(half - 1);
+            branch.keys = branch.keys.between(0, half - 1);
+            branch.children = Arrays.copyOf(branch.children, half);
+            branch.subtract(splitRight);
+        }
+    }
+
+    private static <T> T[] inserted(T[] old, int at, T item) {
+        var grown = Arrays.copyOf(old, old.length + 1);
+        System.arraycopy(old, at, grown, at + 1, old.length - at);
+        grown[at] = item;
+        return grown;
+    }
+
+    /// A point-in-time snapshot of a memtable. Immutable.
+    static final class Root implements Layer {
+        private final Node top;
+        private final long minRevision;
+
+        private Root(Node top, long minRevision) {
+            this.top = top;
+            this.minRevision = minRevision;
+        }
+
+        @Override
+        public long minRevision() {
+            return minRevision;
+        }
+
+        @Override
+        public long maxRevision() {
+            return top.maxRevision;
+        }
+
+        @Override
+        public @Nullable KeyVersion floor(byte[] key, long main, int sub) {
+            var node = top;
+            while (node instanceof Branch branch) {
+                node = branch.children[branch.childFor(key)];
+            }
+            int i = node.keys.search(key);
+            var list = i < 0 ? null : ((Leaf) node).lists[i].floor(main, sub);
+            return list == null ? null : list.version;
+        }
+
+        @Override
+        public void count(byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) {
+            count(top, first, end, at, into);
+        }
+
+        private static void count(Node node, byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) {
+            if (first == null && end == null && node.maxRevision <= at) {
+                into.add(node.delta, node.deltaBytes);
+                return;
+            }
+            switch (node) {
+                case Leaf leaf -> {
+                    int stop = end == null ? leaf.lists.length : leaf.position(end);
+                    for (int i = first == null ? 0 : leaf.position(first); i < stop; i++) {
+                        var list = leaf.lists[i].floor(at, Integer.MAX_VALUE);
+                        if (list != null) {
+                            into.add(list.delta, (long) list.delta * leaf.keys.get(i).length);
+                        }
+                    }
+                }
+                case Branch branch -> {
+                    int start = first == null ? 0 : branch.childFor(first);
+                    int stop = end == null ? branch.children.length - 1 : branch.childFor(end);
+                    for (int i = start; i <= stop; i++) {
+                        count(branch.children[i], i == start ? first : null, i == stop ? end : null, at, into);
+                    }
+                }
+            }
+        }
+
+        @Override
+        public EntryCursor cursor() {
+            return new Cursor(top);
+        }
+    }
+
+    private static final class Cursor extends EntryCursor {
+        private record Step(Branch branch, int child) {}
+
+        private final Node top;
+
+        /// The branches above the current leaf.
+        private final List<Step> path = new ArrayList<>();
+
+        private VersionList[] lists = {};
+        private SortedKeys keys = SortedKeys.NONE;
+        private int position;
+        private @Nullable VersionList list;
+
+        Cursor(Node top) {
+            this.top = top;
+        }
+
+        @Override
+        void seek(byte[] target, long main, int sub) {
+            path.clear();
+            descend(top, target);
+            int found = keys.search(target);
+            position = found >= 0 ? found : ~found - 1;
+            moveToList(found >= 0 ? lists[found].floor(main, sub) : null);
+        }
+
+        @Override
+        void next() {
+            moveToList(list == null ? null : list.older);
+        }
+
+        /// Moves to the head of a list of the current key, or to the next key if the list is null.
+        private void moveToList(@Nullable VersionList rest) {
+            list = rest == null ? nextKey() : rest;
+            if (list == null) {
+                invalidate();
+            } else {
+                moveTo(keys.get(position), list.version);
+            }
+        }
+
+        private @Nullable VersionList nextKey() {
+            position++;
+            while (position >= lists.length && !path.isEmpty()) {
+                var last = path.removeLast();
+                if (last.child + 1 < last.branch.children.length) {
+                    path.add(new Step(last.branch, last.child + 1));
+                    descend(last.branch.children[last.child + 1], null);
+                    position = 0;
+                }
+            }
+            return position < lists.length ? lists[position] : null;
+        }
+
+        /// Descends to the leaf for a key, or to the first leaf if the key is null.
+        private void descend(Node from, byte @Nullable [] target) {
+            var node = from;
+            while (node instanceof Branch branch) {
+                int child = target == null ? 0 : branch.childFor(target);
+                path.add(new Step(branch, child));
+                node = branch.children[child];
+            }
+            keys = node.keys;
+            lists = ((Leaf) node).lists;
+        }
+    }
+
+    private abstract static sealed class Node permits Leaf, Branch {
+        final long epoch;
+
+        /// A leaf's keys, or a branch's separators. Separator i is greater than all keys of child i, and at most the
+        /// smallest key of child i + 1.
+        SortedKeys keys;
+
+        /// The sum of [KeyVersion#delta] over this subtree. The next field weights it by key length.
+        int delta;
+
+        long deltaBytes;
+
+        /// An upper bound on the main revisions in this subtree, which is exact for the root.
+        long maxRevision = -1;
+
+        Node(long epoch, SortedKeys keys) {
+            this.epoch = epoch;
+            this.keys = keys;
+        }
+
+        final void include(int moreDelta, long moreDeltaBytes, long revision) {
+            delta += moreDelta;
+            deltaBytes += moreDeltaBytes;
+            maxRevision = Math.max(maxRevision, revision);
+        }
+
+        final void subtract(Node part) {
+            delta -= part.delta;
+            deltaBytes -= part.deltaBytes;
+        }
+
+        final Node copy(long newEpoch) {
+            var copy = switch (this) {
+                case Leaf leaf -> new Leaf(newEpoch, keys, leaf.lists.clone());
+                case Branch branch -> new Branch(newEpoch, keys, branch.children.clone());
+            };
+            copy.include(delta, deltaBytes, maxRevision);
+            return copy;
+        }
+    }
+
+    private static final class Leaf extends Node {
+        VersionList[] lists;
+
+        Leaf(long epoch, SortedKeys keys, VersionList[] lists) {
+            super(epoch, keys);
+            this.lists = lists;
+        }
+
+        /// Computes the sums of a new leaf.
+        Leaf summarized() {
+            for (int i = 0; i < lists.length; i++) {
+                include(lists[i].delta, (long) lists[i].delta * keys.get(i).length, lists[i].version.main());
+            }
+            return this;
+        }
+
+        /// Returns the position of the first key at or after `key`.
+        int position(byte[] key) {
+            int i = keys.search(key);
+            return i < 0 ? ~i : i;
+        }
+    }
+
+    private static final class Branch extends Node {
+        Node[] children;
+
+        Branch(long epoch, SortedKeys separators, Node[] children) {
+            super(epoch, separators);
+            this.children = children;
+        }
+
+        /// Computes the sums of a new branch.
+        Branch summarized() {
+            for (var child : children) {
+                include(child.delta, child.deltaBytes, child.maxRevision);
+            }
+            return this;
+        }
+
+        int childFor(byte[] key) {
+            int i = keys.search(key);
+            return i < 0 ? ~i : i + 1;
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.cetera.index;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Copies adjacent layers into one run, in steps, without the entries that a finished compaction has made obsolete.
+/// Confined to one thread at a time.
+///
+/// Of a key's entries at or below the purged revision, only the newest is kept. It inherits `wasLive` from the oldest,
+/// so that the deltas still add up. A tombstone below that revision is dropped as well, unless it hides a live version
+/// in an older run.
+final class Merge {
+    private final MergingCursor entries;
+    private final IndexDirectory.NewRun output;
+    private final long purgedRevision;
+    private boolean started;
+
+    /// The newest entry at or below the purged revision, until all older ones of its key have been read.
+    private @Nullable KeyVersion held;
+
+    private byte[] heldKey = {};
+
+    Merge(List<? extends Layer> inputs, IndexDirectory.NewRun output, long purgedRevision) {
+        this.entries = new MergingCursor(inputs);
+        this.output = output;
+        this.purgedRevision = purgedRevision;
+    }
+
+    /// Reads up to `most` entries. Returns true once all are copied.
+    boolean step(long most) throws IOException {
+        if (!started) {
+            entries.seek(new byte[0]);
+            started = true;
+        }
+        for (long i = 0; i < most && entries.isValid(); i++) {
+            copy(entries.key(), entries.version());
+            entries.next();
+        }
+        if (entries.isValid()) {
+            return false;
+        }
+        writeHeld();
+        return true;
+    }
+
+    private void copy(byte[] key, KeyVersion version) throws IOException {
+        if (held != null && Arrays.equals(key, heldKey)) {
+            held = held.withWasLive(version.wasLive());
+            return;
+        }
+        writeHeld();
+        if (version.main() > purgedRevision) {
+            output.add(key, version);
+        } else {
+            heldKey = key;
+            held = version;
+        }
+    }
+
+    private void writeHeld() throws IOException {
+        if (held != null && (!held.tombstone() || held.wasLive() || held.main() == purgedRevision)) {
+            output.add(heldKey, held);
+        }
+        held = null;
+    }
+}

@@ -1,0 +1,77 @@
+package dev.cetera.index;
+
+import java.io.IOException;
+import java.util.List;
+
+/// Iterates over the entries of several layers in index order.
+final class MergingCursor extends EntryCursor {
+    /// The number of entries that [#advance] steps over before it seeks.
+    private static final int STEPS_BEFORE_SEEK = 8;
+
+    /// Sorted by their current entries, with the exhausted ones last.
+    private final EntryCursor[] cursors;
+
+    MergingCursor(List<? extends Layer> layers) {
+        cursors = new EntryCursor[layers.size()];
+        for (int i = 0; i < cursors.length; i++) {
+            cursors[i] = layers.get(i).cursor();
+        }
+    }
+
+    @Override
+    void seek(byte[] target, long main, int sub) throws IOException {
+        for (int i = cursors.length - 1; i >= 0; i--) {
+            cursors[i].seek(target, main, sub);
+            reorder(i);
+        }
+        takeFirst();
+    }
+
+    @Override
+    void next() throws IOException {
+        cursors[0].next();
+        reorder(0);
+        takeFirst();
+    }
+
+    /// Like [#seek], but only moves forward, and is cheap for a short distance.
+    void advance(byte[] target, long main, int sub) throws IOException {
+        while (isBefore(target, main, sub)) {
+            var cursor = cursors[0];
+            for (int steps = 0; cursor.isBefore(target, main, sub); steps++) {
+                if (steps < STEPS_BEFORE_SEEK) {
+                    cursor.next();
+                } else {
+                    cursor.seek(target, main, sub);
+                }
+            }
+            reorder(0);
+            takeFirst();
+        }
+    }
+
+    /// Moves the cursor at `from` to its place among the following ones, which are sorted.
+    private void reorder(int from) {
+        var moved = cursors[from];
+        int at = from;
+        while (at + 1 < cursors.length && precedes(cursors[at + 1], moved)) {
+            cursors[at] = cursors[at + 1];
+            at++;
+        }
+        cursors[at] = moved;
+    }
+
+    private static boolean precedes(EntryCursor one, EntryCursor other) {
+        return other.isValid()
+                ? one.isBefore(other.key(), other.version().main(), other.version().sub())
+                : one.isValid();
+    }
+
+    private void takeFirst() {
+        if (cursors.length > 0 && cursors[0].isValid()) {
+            moveTo(cursors[0].key(), cursors[0].version());
+        } else {
+            invalidate();
+        }
+    }
+}

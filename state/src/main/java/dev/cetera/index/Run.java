@@ -1,0 +1,220 @@
+package dev.cetera.index;
+
+import dev.cetera.disk.DiskFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/// An immutable file of entries: a B-tree of [Block]s, followed by a [Footer]. Every block is verified when it is read
+/// from the file. Thread-safe. The file is closed when its reference count drops to zero.
+final class Run implements Layer {
+    private final IndexDirectory directory;
+    private final long number;
+    private final DiskFile file;
+    private final Footer footer;
+    private final Block root;
+    private final AtomicInteger refCount = new AtomicInteger(1);
+
+    /// Takes ownership of the file. The run starts with a reference count of one.
+    Run(IndexDirectory directory, long number, DiskFile file, Footer footer, Block root) {
+        this.directory = directory;
+        this.number = number;
+        this.file = file;
+        this.footer = footer;
+        this.root = root;
+    }
+
+    /// Reads a block, or returns null if its checksum is wrong.
+    static @Nullable Block read(DiskFile file, BlockPointer pointer) throws IOException {
+        var bytes = new byte[pointer.length()];
+        int read = file.read(ByteBuffer.wrap(bytes), pointer.offset());
+        var crc = new CRC32C();
+        crc.update(bytes);
+        return read == bytes.length && (int) crc.getValue() == pointer.checksum() ? new Block(bytes) : null;
+    }
+
+    long number() {
+        return number;
+    }
+
+    Footer footer() {
+        return footer;
+    }
+
+    long fileBytes() {
+        return footer.root().offset() + footer.root().length() + Footer.BYTES;
+    }
+
+    @Override
+    public long minRevision() {
+        return footer.root().minRevision();
+    }
+
+    @Override
+    public long maxRevision() {
+        return footer.root().maxRevision();
+    }
+
+    /// Returns whether every block in the file has the right checksum.
+    boolean isIntact() throws IOException {
+        return isIntact(footer.root());
+    }
+
+    private boolean isIntact(BlockPointer pointer) throws IOException {
+        var block = read(file, pointer);
+        for (int i = 0; block != null && !block.isLeaf() && i < block.count(); i++) {
+            if (!isIntact(block.child(i))) {
+                return false;
+            }
+        }
+        return block != null;
+    }
+
+    /// @param retain whether to add the block to the cache; scans do not
+    private Block block(BlockPointer pointer, boolean retain) throws IOException {
+        var block = directory.cache().get(this, pointer.offset());
+        if (block == null) {
+            block = read(file, pointer);
+            if (block == null) {
+                throw directory.damaged(file.path(), pointer.offset());
+            }
+            if (retain) {
+                directory.cache().put(this, pointer, block);
+            }
+        }
+        return block;
+    }
+
+    @Override
+    public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
+        var block = root;
+        while (!block.isLeaf()) {
+            var child = block.childWith(block.childFor(key, main, sub), key);
+            if (child == null) {
+                return null;
+            }
+            block = block(child, true);
+        }
+        int i = block.ceiling(key, main, sub);
+        if (i < block.count()) {
+            return block.hasKeyAt(i, key) ? block.version(i) : null;
+        }
+        if (!block.hasKeyAt(i - 1, key)) {
+            return null;
+        }
+        // The key's older revisions may continue in the next leaf.
+        var cursor = new Cursor();
+        cursor.seek(key, main, sub);
+        return cursor.isValid() && Arrays.equals(cursor.key(), key) ? cursor.version() : null;
+    }
+
+    @Override
+    public void count(byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) throws IOException {
+        if (first == null && end == null && maxRevision() <= at) {
+            into.add(footer.root().delta(), footer.root().deltaBytes());
+        } else {
+            count(root, first, end, at, into);
+        }
+    }
+
+    private void count(Block block, byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into)
+            throws IOException {
+        if (block.isLeaf()) {
+            int stop = end == null ? block.count() : block.ceiling(end, Long.MAX_VALUE, Integer.MAX_VALUE);
+            for (int i = first == null ? 0 : block.ceiling(first, Long.MAX_VALUE, Integer.MAX_VALUE); i < stop; i++) {
+                block.count(i, at, into);
+            }
+            return;
+        }
+        int start = first == null ? 0 : block.childFor(first, Long.MAX_VALUE, Integer.MAX_VALUE);
+        int stop = end == null ? block.count() - 1 : block.childFor(end, Long.MAX_VALUE, Integer.MAX_VALUE);
+        for (int i = start; i <= stop; i++) {
+            var child = block.child(i);
+            var childFirst = i == start ? first : null;
+            var childEnd = i == stop ? end : null;
+            boolean whole = childFirst == null && childEnd == null;
+            if (whole && child.maxRevision() <= at) {
+                into.add(child.delta(), child.deltaBytes());
+            } else if (child.minRevision() <= at) {
+                count(block(child, !whole), childFirst, childEnd, at, into);
+            }
+        }
+    }
+
+    @Override
+    public EntryCursor cursor() {
+        return new Cursor();
+    }
+
+    void retain() {
+        refCount.incrementAndGet();
+    }
+
+    void release() {
+        if (refCount.decrementAndGet() == 0) {
+            try {
+                file.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    boolean isClosed() {
+        return refCount.get() == 0;
+    }
+
+    private final class Cursor extends EntryCursor {
+        /// The blocks from the root to the current leaf, and the position in each.
+        private Block[] path = {root};
+
+        private int[] positions = {0};
+
+        @Override
+        void seek(byte[] target, long main, int sub) throws IOException {
+            int depth = 0;
+            while (!path[depth].isLeaf()) {
+                positions[depth] = path[depth].childFor(target, main, sub);
+                descend(depth++, true);
+            }
+            positions[depth] = path[depth].ceiling(target, main, sub);
+            load();
+        }
+
+        @Override
+        void next() throws IOException {
+            positions[path.length - 1]++;
+            load();
+        }
+
+        /// Loads the entry at the current position, or the first one of the next leaf if this leaf is exhausted.
+        private void load() throws IOException {
+            int leaf = path.length - 1;
+            int depth = leaf;
+            while (positions[depth] >= path[depth].count()) {
+                if (depth == 0) {
+                    invalidate();
+                    return;
+                }
+                positions[--depth]++;
+            }
+            while (depth < leaf) {
+                descend(depth++, false);
+            }
+            moveTo(path[leaf].key(positions[leaf]), path[leaf].version(positions[leaf]));
+        }
+
+        private void descend(int depth, boolean retain) throws IOException {
+            if (depth + 1 == path.length) {
+                path = Arrays.copyOf(path, depth + 2);
+                positions = Arrays.copyOf(positions, depth + 2);
+            }
+            path[depth + 1] = block(path[depth].child(positions[depth]), retain);
+            positions[depth + 1] = 0;
+        }
+    }
+}

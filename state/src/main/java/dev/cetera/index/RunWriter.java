@@ -1,0 +1,146 @@
+package dev.cetera.index;
+
+import dev.cetera.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Writes the file of a [Run] from entries in index order, children before parents. It holds one block per level in
+/// memory. Confined to one thread at a time.
+final class RunWriter {
+    private static final int BUFFER_BYTES = 128 << 10;
+
+    /// The most unsynced data. A longer sync would delay the WAL's.
+    private static final long SYNC_BYTES = 4 << 20;
+
+    /// A position in index order.
+    private record Separator(byte[] key, long main, int sub) {}
+
+    /// The open block of one level of the tree.
+    private static final class Level {
+        final BlockBuilder builder;
+        Separator separator = new Separator(new byte[0], Long.MAX_VALUE, Integer.MAX_VALUE);
+
+        Level(int kind) {
+            builder = new BlockBuilder(kind);
+        }
+    }
+
+    private final DiskFile file;
+    private final int blockBytes;
+    private final List<Level> levels = new ArrayList<>(List.of(new Level(Block.LEAF)));
+    private final ByteWriter buffer = new ByteWriter();
+    private final ByteWriter body = new ByteWriter();
+
+    /// The hashes of the distinct keys in the open leaf.
+    private int[] hashes = new int[64];
+
+    private int hashCount;
+    private byte[] lastKey = {};
+    private long entries;
+    private long written;
+    private long synced;
+
+    RunWriter(DiskFile file, int blockBytes) {
+        this.file = file;
+        this.blockBytes = blockBytes;
+    }
+
+    /// Adds the next entry. The key must not be modified afterward.
+    void add(byte[] key, KeyVersion version) throws IOException {
+        var leaf = levels.getFirst();
+        body.clear();
+        Block.encodeVersion(body, version);
+        boolean sameKey = entries > 0 && Arrays.equals(key, lastKey);
+        if (leaf.builder.count() > 0 && leaf.builder.sizeWith(key, body) > blockBytes) {
+            finishBlock(0);
+        }
+        if (leaf.builder.count() == 0) {
+            leaf.separator = sameKey ? new Separator(key, version.main(), version.sub()) : shortestSeparator(key);
+        }
+        if (!sameKey || hashCount == 0) {
+            if (hashCount == hashes.length) {
+                hashes = Arrays.copyOf(hashes, 2 * hashCount);
+            }
+            hashes[hashCount++] = BloomFilter.hash(key);
+        }
+        int delta = version.delta();
+        leaf.builder.add(key, body, delta, (long) delta * key.length, version.main(), version.main());
+        lastKey = key;
+        entries++;
+    }
+
+    /// Returns the shortest position that is above the previous key and at most `key`.
+    private Separator shortestSeparator(byte[] key) {
+        int length = Math.min(key.length, BlockBuilder.commonPrefix(lastKey, key) + 1);
+        return new Separator(Arrays.copyOf(key, length), Long.MAX_VALUE, Integer.MAX_VALUE);
+    }
+
+    /// Writes the open block of a level and adds it to the level above.
+    private void finishBlock(int height) throws IOException {
+        var level = levels.get(height);
+        var pointer = write(level);
+        var filter = height == 0 ? BloomFilter.of(hashes, hashCount) : new byte[0];
+        if (height == 0) {
+            hashCount = 0;
+        }
+        var element = new ByteWriter();
+        Block.encodeRevision(element, level.separator.main, level.separator.sub);
+        pointer.encode(element.varint(filter.length).bytes(filter, 0, filter.length));
+
+        if (height + 1 == levels.size()) {
+            levels.add(new Level(Block.BRANCH));
+        }
+        var parent = levels.get(height + 1);
+        if (parent.builder.count() > 1 && parent.builder.sizeWith(level.separator.key, element) > blockBytes) {
+            finishBlock(height + 1);
+        }
+        if (parent.builder.count() == 0) {
+            parent.separator = level.separator;
+        }
+        parent.builder.add(
+                level.separator.key,
+                element,
+                pointer.delta(),
+                pointer.deltaBytes(),
+                pointer.minRevision(),
+                pointer.maxRevision());
+    }
+
+    private BlockPointer write(Level level) throws IOException {
+        var pointer = level.builder.finish(buffer, written + buffer.size());
+        if (buffer.size() >= BUFFER_BYTES) {
+            flush();
+            if (written - synced >= SYNC_BYTES) {
+                file.sync();
+                synced = written;
+            }
+        }
+        return pointer;
+    }
+
+    private void flush() throws IOException {
+        file.write(ByteBuffer.wrap(buffer.array(), 0, buffer.size()), written);
+        written += buffer.size();
+        buffer.clear();
+    }
+
+    /// Completes and syncs the file. Returns null, without writing anything, if no entry was added.
+    @Nullable
+    Footer finish() throws IOException {
+        if (entries == 0) {
+            return null;
+        }
+        for (int height = 0; height < levels.size() - 1; height++) {
+            finishBlock(height);
+        }
+        var footer = new Footer(entries, write(levels.getLast()));
+        buffer.bytes(footer.encode(), 0, Footer.BYTES);
+        flush();
+        file.sync();
+        return footer;
+    }
+}

@@ -1,0 +1,49 @@
+package dev.cetera.index;
+
+import org.jspecify.annotations.Nullable;
+
+/// The revisions of one key in a [MemTable], newest first. Immutable: adding a revision is a single allocation, and
+/// every reader keeps a stable list.
+///
+/// The `jump` pointers form a skew-binary list (Myers 1983), so finding the version at a given revision takes a
+/// logarithmic number of steps, however often the key changed.
+final class VersionList {
+    final KeyVersion version;
+    final @Nullable VersionList older;
+
+    /// The sum of [KeyVersion#delta] over this list.
+    final int delta;
+
+    private final @Nullable VersionList jump;
+    private final int depth;
+
+    VersionList(KeyVersion version, @Nullable VersionList older) {
+        this.version = version;
+        this.older = older;
+        if (older == null) {
+            delta = version.delta();
+            jump = null;
+            depth = 0;
+        } else {
+            var once = older.jump == null ? older : older.jump;
+            var twice = once.jump == null ? once : once.jump;
+            delta = older.delta + version.delta();
+            jump = older.depth - once.depth == once.depth - twice.depth ? twice : older;
+            depth = older.depth + 1;
+        }
+    }
+
+    /// Returns the part of the list that starts with the newest version at or before a revision, or null.
+    @Nullable
+    VersionList floor(long main, int sub) {
+        var at = this;
+        while (at != null && at.isAfter(main, sub)) {
+            at = at.jump != null && at.jump.isAfter(main, sub) ? at.jump : at.older;
+        }
+        return at;
+    }
+
+    private boolean isAfter(long main, int sub) {
+        return KeyVersion.order(version.main(), version.sub(), main, sub) < 0;
+    }
+}

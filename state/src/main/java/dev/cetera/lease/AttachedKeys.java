@@ -1,0 +1,33 @@
+package dev.cetera.lease;
+
+import java.util.List;
+
+/// The [Lessor]'s read access to the keys of its leases. Thread-safe. A read error is an
+/// [java.io.UncheckedIOException].
+public interface AttachedKeys {
+    /// The keys of an empty store.
+    AttachedKeys NONE = new AttachedKeys() {
+        @Override
+        public long revision() {
+            return 1;
+        }
+
+        @Override
+        public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) {
+            return List.of();
+        }
+
+        @Override
+        public long count(long lease) {
+            return 0;
+        }
+    };
+
+    /// Returns the store's revision, without I/O.
+    long revision();
+
+    /// Returns, in order, the first `most` keys at or after `from` that were attached to a lease after a revision.
+    List<byte[]> keys(long lease, long afterRevision, byte[] from, int most);
+
+    long count(long lease);
+}

@@ -1,0 +1,53 @@
+package dev.cetera.mvcc;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Reads which keys are attached to which leases, from the latest view of a store. Thread-safe.
+public final class Attachments {
+    private static final byte[] FIRST = {};
+
+    private final Store store;
+
+    public Attachments(Store store) {
+        this.store = store;
+    }
+
+    /// Returns, in order, the first `most` keys at or after `from` that are attached to a lease.
+    ///
+    /// @param afterRevision keys that were last put at or before this revision are left out
+    public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) throws IOException {
+        return store.withView(view -> {
+            var keys = new ArrayList<byte[]>();
+            var cursor = view.index()
+                    .live(IndexKeys.attachment(lease, from), IndexKeys.attachmentsEnd(lease), view.revision());
+            while (keys.size() < most && cursor.next()) {
+                if (cursor.version().main() > afterRevision) {
+                    keys.add(IndexKeys.strip(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
+                }
+            }
+            return keys;
+        });
+    }
+
+    /// Returns the size of a lease's keys, in logarithmic time.
+    public RangeSize size(long lease) throws IOException {
+        return size(IndexKeys.attachment(lease, FIRST), IndexKeys.attachmentsEnd(lease));
+    }
+
+    /// Returns the size of the keys of all leases.
+    public RangeSize size() throws IOException {
+        return size(IndexKeys.attachment(0, FIRST), IndexKeys.attachmentsEnd(-1));
+    }
+
+    private RangeSize size(byte[] first, byte[] end) throws IOException {
+        return store.withView(
+                view -> RangeSize.of(view.index().count(first, end, view.revision()), IndexKeys.LEASE_PREFIX_BYTES));
+    }
+
+    /// Returns an upper bound on [#size(long)] for any lease, without reading a file.
+    public RangeSize sizeBound() throws IOException {
+        return store.withView(view -> RangeSize.of(view.index().count(null, null, view.revision()), 0));
+    }
+}

@@ -1,0 +1,57 @@
+package dev.cetera.schema;
+
+import dev.cetera.bolt.Cursor;
+import dev.cetera.disk.CorruptionException;
+import java.io.IOException;
+
+/// Verifies all records and rows of a [Snapshot] against the checksums in its [Annotation], in one sequential scan. It
+/// also detects missing records. A file without checksums passes. Confined to one thread at a time.
+public final class RecordCheck {
+    private final Snapshot file;
+    private final Cursor cursor;
+    private RecordSums found = RecordSums.EMPTY;
+    private long lastRevision;
+    private long bytes;
+
+    public RecordCheck(Snapshot file) throws IOException {
+        this.file = file;
+        this.cursor = file.cursor(Bucket.KEY);
+    }
+
+    /// Scans until the records read so far have `total` bytes, or there are no more.
+    public void scanTo(long total) throws IOException {
+        while (bytes < total && cursor.next()) {
+            var key = cursor.key();
+            if (!Revision.isKey(key)) {
+                throw file.corrupt("invalid revision in bucket key after revision " + lastRevision);
+            }
+            var record = cursor.value();
+            found = found.plus(key, record);
+            lastRevision = Revision.mainOf(key);
+            bytes += key.length + record.length;
+        }
+    }
+
+    /// Scans the remaining records and compares the checksums.
+    public void finish() throws IOException {
+        scanTo(Long.MAX_VALUE);
+        var annotation = file.verifyRows();
+        if (annotation.hasRecordSums()) {
+            requireEqual(file, annotation.records(), found, lastRevision);
+        }
+    }
+
+    /// Throws if two checksums of the same records differ.
+    ///
+    /// @param lastRevision the highest main revision of these records
+    public static void requireEqual(Snapshot file, RecordSums expected, RecordSums found, long lastRevision)
+            throws CorruptionException {
+        if (!expected.equals(found)) {
+            long main = expected.differingRevision(found, lastRevision);
+            throw file.corrupt("checksum mismatch "
+                    + (main < 0 ? "in several records up to key revision " + lastRevision : "at key revision " + main)
+                    + ": expected the sum " + Long.toHexString(expected.plain()) + ", found "
+                    + Long.toHexString(found.plain()));
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.index;
+
+import org.jspecify.annotations.NullMarked;
