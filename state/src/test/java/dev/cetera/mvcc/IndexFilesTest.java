@@ -1,0 +1,159 @@
+package dev.cetera.mvcc;
+
+import static dev.cetera.mvcc.IndexFixture.ALL;
+import static dev.cetera.mvcc.IndexFixture.DB;
+import static dev.cetera.mvcc.IndexFixture.key;
+import static dev.cetera.mvcc.IndexFixture.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.bolt.Bolt;
+import dev.cetera.bolt.BoltOptions;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.DiskFullException;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.Revision;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// When the files of the key index are reused, rebuilt and merged.
+class IndexFilesTest {
+    private final IndexFixture fixture = new IndexFixture().put(0, 500);
+
+    IndexFilesTest() throws IOException {}
+
+    private static void assertRebuilt(IndexFixture restarted, int keys) throws IOException {
+        assertThat(restarted.log).anyMatch(line -> line.startsWith("rebuilding the key index"));
+        assertThat(restarted.range(ALL).kvs()).hasSize(keys);
+        assertThat(new IndexFixture(restarted.settle().disk.crash()).log).isEmpty();
+    }
+
+    @Test
+    void aPowerLossAndADefragmentationKeepTheIndex() throws IOException {
+        fixture.backend.defragment();
+        var restarted = new IndexFixture(fixture.disk.crash());
+        assertThat(restarted.log).isEmpty();
+        assertThat(restarted.range(ALL).kvs()).hasSize(500);
+    }
+
+    @Test
+    void aMissingFileCausesARebuild() throws IOException {
+        fixture.disk.delete(fixture.indexFiles().getFirst());
+        assertRebuilt(new IndexFixture(fixture.disk.kill()), 500);
+    }
+
+    @Test
+    void everyDamagedByteCausesARebuild() throws IOException {
+        var file = fixture.indexFiles().getLast();
+        for (long position = fixture.disk.size(file) - 1; position >= 0; position -= 37) {
+            var disk = fixture.disk.copy();
+            disk.flipBit(file, position, 3);
+            assertRebuilt(new IndexFixture(disk), 500);
+        }
+    }
+
+    @Test
+    void damageFoundWhileServingStopsTheStoreAndCausesARebuild() throws IOException {
+        fixture.disk.flipBit(fixture.indexFiles().getFirst(), 20, 0);
+        assertThatThrownBy(() -> fixture.range(ALL)).hasMessageContaining("checksum mismatch in the key index");
+        assertThatThrownBy(fixture.store::maintain).isInstanceOf(CorruptionException.class);
+        assertRebuilt(new IndexFixture(fixture.disk.kill()), 500);
+    }
+
+    /// The commit changes neither the consistent index nor the revision.
+    @Test
+    void anotherProgramsCommitCausesARebuild() throws IOException {
+        var disk = fixture.disk.kill();
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
+                var tx = bolt.write()) {
+            tx.createBucket(Bucket.KEY.bytes()).delete(Revision.putKey(2, 0));
+            tx.commit();
+        }
+        assertRebuilt(new IndexFixture(disk), 499);
+    }
+
+    @Test
+    void filesOfAnotherHistoryWithTheSameNamesCauseARebuild() throws IOException {
+        var other = new IndexFixture().put(1000, 1500);
+        assertThat(other.indexFiles()).isEqualTo(fixture.indexFiles());
+        var disk = fixture.disk.kill();
+        disk.put(DB, other.disk.bytes(DB));
+        var restarted = new IndexFixture(disk);
+        assertThat(restarted.range(RangeQuery.one(key(1000))).count()).isOne();
+        assertRebuilt(restarted, 500);
+    }
+
+    @Test
+    void theNextCompactionRemovesWhatAnotherProgramLeft() throws IOException {
+        var disk = new FakeDisk(1);
+        disk.createDirectories(DB.resolveSibling(""));
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
+                var tx = bolt.write()) {
+            // The tombstone between the two puts is gone, and the first put should be.
+            var records = tx.createBucket(Bucket.KEY.bytes());
+            records.put(Revision.putKey(2, 0), KeyValue.put(key(0), 2, 2, 1, value(0), 0).encoded());
+            records.put(Revision.putKey(4, 0), KeyValue.put(key(0), 4, 4, 1, value(0), 0).encoded());
+            tx.createBucket(Bucket.META.bytes()).put(MetaKey.FINISHED_COMPACTION.bytes(), Revision.putKey(5, 0));
+            tx.commit();
+        }
+        var odd = new IndexFixture(disk).put(1, 2);
+        assertThat(odd.range(ALL.countOnly()).count()).isEqualTo(2);
+        assertThat(odd.compact().removed()).isOne();
+        assertThat(new Scrub(odd.store).step(Long.MAX_VALUE)).isFalse();
+    }
+
+    @Test
+    void aCompactionScansOnlyTheRevisionsSinceThePreviousOne() throws IOException {
+        fixture.compact();
+        fixture.put(100, 103);
+        var compaction = ((Outcome.Done<Compaction>) fixture.store.compact(504)).value();
+        fixture.settle();
+        assertThat(compaction.step(5)).isFalse();
+        assertThat(compaction.removed()).isEqualTo(3);
+    }
+
+    @Test
+    void obsoleteEntriesLeaveTheFiles() throws IOException {
+        fixture.delete(0, 490).put(500, 501).compact();
+        assertThat(fixture.store.view().index().storedEntries()).isEqualTo(11);
+        assertThat(fixture.indexFiles()).hasSize(1);
+    }
+
+    @Test
+    void theNumberOfFilesIsLogarithmic() throws IOException {
+        assertThat(fixture.put(500, 5000).indexFiles()).hasSizeLessThanOrEqualTo(7);
+    }
+
+    /// A scan would fail on the damaged blocks among the deleted keys.
+    @Test
+    void aRangeSkipsLongStretchesOfDeletedKeys() throws IOException {
+        fixture.put(500, 3000).delete(0, 2999);
+        assertThat(fixture.indexFiles()).hasSize(1);
+        var file = fixture.indexFiles().getFirst();
+        fixture.disk.flipBit(file, fixture.disk.size(file) / 2, 0);
+        assertThat(fixture.range(ALL.withLimit(1)).kvs().getFirst().key()).isEqualTo(key(2999));
+        assertThatThrownBy(() -> fixture.range(ALL.at(3001))).isInstanceOf(CorruptionException.class);
+    }
+
+    @Test
+    void aFullDiskKeepsEntriesInMemoryAndAppliesBackpressure() throws IOException {
+        var files = fixture.indexFiles();
+        for (int i = 500; i < 800; i++) {
+            Operation.run(fixture.store, List.of(new Operation.Put(key(i), value(i), 0)));
+        }
+        fixture.backend.consistentIndex(1000);
+        fixture.backend.commit();
+        fixture.disk.limitCapacity(fixture.disk.usedBytes());
+        assertThatThrownBy(fixture.store::maintain).isInstanceOf(DiskFullException.class);
+        assertThat(fixture.indexFiles()).isEqualTo(files);
+        assertThat(fixture.store.isIndexBehind()).isTrue();
+        assertThat(fixture.range(ALL).kvs()).hasSize(800);
+
+        fixture.disk.limitCapacity(Long.MAX_VALUE);
+        assertThat(fixture.settle().store.isIndexBehind()).isFalse();
+    }
+}

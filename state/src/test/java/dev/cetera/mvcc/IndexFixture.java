@@ -1,0 +1,107 @@
+package dev.cetera.mvcc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.index.IndexLimits;
+import dev.cetera.schema.Backend;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// A store on a fake disk whose index is written to a file about every 50 changes.
+final class IndexFixture {
+    static final Path DB = Path.of("/data/db");
+    static final Path INDEX = Path.of("/data/index");
+    static final RangeQuery ALL = RangeQuery.between(new byte[1], new byte[1]);
+
+    private static final StoreLimits LIMITS =
+            StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, 0, 10_000, 4));
+
+    final FakeDisk disk;
+    final Backend backend;
+    final Store store;
+    final List<String> log = new ArrayList<>();
+
+    IndexFixture() throws IOException {
+        this(new FakeDisk(1));
+    }
+
+    IndexFixture(FakeDisk disk) throws IOException {
+        this.disk = disk;
+        disk.createDirectories(Path.of("/data"));
+        disk.syncDirectory(Path.of("/"));
+        backend = Backend.open(disk, DB);
+        store = Store.restore(backend, LIMITS, new IndexSettings(INDEX, log::add)).store();
+    }
+
+    static byte[] key(int number) {
+        return "key/%05d".formatted(number).getBytes(UTF_8);
+    }
+
+    static byte[] value(int number) {
+        return "<value %05d>".formatted(number).getBytes(UTF_8);
+    }
+
+    /// Puts the keys in `[first, end)`, one per revision, and commits.
+    IndexFixture put(int first, int end) throws IOException {
+        for (int i = first; i < end; i++) {
+            Operation.run(store, List.of(new Operation.Put(key(i), value(i), 0)));
+            if (i % 50 == 0) {
+                settle();
+            }
+        }
+        return settle();
+    }
+
+    IndexFixture delete(int first, int end) throws IOException {
+        Operation.run(store, List.of(new Operation.Delete(key(first), key(end))));
+        return settle();
+    }
+
+    Compaction compact() throws IOException {
+        var compaction = ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
+        settle();
+        while (compaction.step()) {
+            store.tidy();
+        }
+        settle();
+        return compaction;
+    }
+
+    /// Commits, and finishes all work on the index.
+    IndexFixture settle() throws IOException {
+        backend.consistentIndex(backend.consistentIndex() + 1);
+        backend.commit();
+        while (store.maintain()) {
+            store.tidy();
+        }
+        store.tidy();
+        return this;
+    }
+
+    RangeResult range(RangeQuery query) throws IOException {
+        return ((Outcome.Done<RangeResult>) store.range(query)).value();
+    }
+
+    List<Path> indexFiles() throws IOException {
+        return disk.list(INDEX).stream().map(INDEX::resolve).toList();
+    }
+
+    /// Flips a bit in every copy of some bytes in the backend file, including those in free pages.
+    static void flip(FakeDisk disk, byte[] wanted, int offset) throws IOException {
+        var file = disk.bytes(DB);
+        var positions = IntStream.rangeClosed(0, file.length - wanted.length)
+                .filter(at -> Arrays.equals(file, at, at + wanted.length, wanted, 0, wanted.length))
+                .toArray();
+        if (positions.length == 0) {
+            throw new AssertionError("not in the file");
+        }
+        for (int at : positions) {
+            disk.flipBit(DB, at + (long) offset, 0);
+        }
+    }
+}
