@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Checks the pages reachable from a commit against the freelist, like bbolt's `Tx.Check` and with the same messages.
@@ -133,19 +134,19 @@ final class Checker {
 
     private void checkOrder(
             Page page, long number, int i, byte[] key, byte @Nullable [] previous, byte @Nullable [] to) {
-        var where = "key[" + i + "]=(hex)" + hex(key) + " on " + (page.isLeaf() ? "leaf" : "branch") + " page(" + number
-                + ") needs to be ";
+        Supplier<String> where = () -> "key[" + i + "]=(hex)" + hex(key) + " on " + (page.isLeaf() ? "leaf" : "branch")
+                + " page(" + number + ") needs to be ";
         if (previous != null) {
             int order = Arrays.compareUnsigned(previous, key);
             if (i == 0 && order > 0) {
-                findings.add("the first " + where + ">= the key in the ancestor (" + hex(previous) + ")");
+                findings.add("the first " + where.get() + ">= the key in the ancestor (" + hex(previous) + ")");
             } else if (i > 0 && order >= 0) {
-                findings.add(where + "> (found " + (order > 0 ? "<" : "=") + ") than previous element (hex)"
+                findings.add(where.get() + "> (found " + (order > 0 ? "<" : "=") + ") than previous element (hex)"
                         + hex(previous));
             }
         }
         if (to != null && Arrays.compareUnsigned(key, to) >= 0) {
-            findings.add(where + "< than key of the next element in ancestor (hex)" + hex(to));
+            findings.add(where.get() + "< than key of the next element in ancestor (hex)" + hex(to));
         }
     }
 

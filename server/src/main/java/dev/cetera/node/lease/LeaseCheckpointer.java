@@ -13,6 +13,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.version.Feature;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /// Proposes lease checkpoints on the leader, so that its successor counts down from the remaining TTL and not from the
@@ -84,21 +85,25 @@ public final class LeaseCheckpointer {
             return;
         }
         var cleared = List.of(LeaseCheckpoint.newBuilder().setID(lease).build());
+        // A proposal can fail at once, and the client's callback must not run under the lock.
+        var completion = new CompletableFuture<Runnable>();
         synchronized (this) {
             long round = lessor.checkpointRound();
             propose(cleared, inTerm, new Callback<>() {
                 @Override
                 public void done(Outcome<? extends Message> outcome) {
                     lessor.checkpointCleared(lease, round);
-                    renewal.done(ttlSeconds);
+                    completion.complete(() -> renewal.done(ttlSeconds));
                 }
 
                 @Override
                 public void refused(Refusal why) {
-                    renewal.refused(why == Refusal.STOPPED || lessor.isPrimary() ? why : Refusal.NOT_LEADER);
+                    var reason = why == Refusal.STOPPED || lessor.isPrimary() ? why : Refusal.NOT_LEADER;
+                    completion.complete(() -> renewal.refused(reason));
                 }
             });
         }
+        var _ = completion.thenAccept(Runnable::run);
     }
 
     private boolean isSupported() {

@@ -59,8 +59,7 @@ public final class InboundMessageFilter {
     /// @param mostOtherBytes see [NodeLimits#arrivingBytes]
     /// @param mostUnwritten see [dev.cetera.node.spi.LogLimits#unwrittenBytes]
     /// @param mostUnapplied the size of unapplied entries above which appends from the leader are dropped
-    /// @param backendIsBehind returns whether the pending backend changes exceed
-    ///     [dev.cetera.node.spi.LogLimits#pendingBytes]
+    /// @param backendIsBehind returns whether too many changes wait for the backend or the key index
     public InboundMessageFilter(
             long memberId,
             Supplier<Membership> members,

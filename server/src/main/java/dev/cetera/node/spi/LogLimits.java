@@ -14,7 +14,7 @@ import dev.cetera.heap.HeapPlan.Budget;
 /// @param appendBytes the maximum bytes of entries in one message; a single entry may exceed it
 /// @param unwrittenBytes the bytes of entries waiting for the WAL above which no more are accepted from the leader,
 ///     which sends more after every heartbeat response whether or not the disk keeps up
-/// @param pendingBytes the bytes of changes waiting for the backend above which nothing that adds to them is accepted
+/// @param pendingBytes the most bytes of changes that may wait for the backend; the heap pool may allow fewer
 public record LogLimits(
         long catchUpEntries,
         long catchUpBytes,
