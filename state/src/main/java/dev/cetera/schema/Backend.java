@@ -5,11 +5,13 @@ import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.BucketWriter;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.bolt.WriteTx;
+import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -105,6 +107,13 @@ public final class Backend implements Closeable {
         var existing = new TreeSet<byte[]>(Arrays::compareUnsigned);
         try (var tx = bolt.read()) {
             existing.addAll(tx.buckets());
+            // An annotated commit has all buckets. Creating one would drop the checksums and hide the loss.
+            for (var bucket : Bucket.values()) {
+                if (!existing.contains(bucket.bytes()) && Annotation.decode(tx.annotation()) != null) {
+                    var name = new String(bucket.bytes(), StandardCharsets.ISO_8859_1);
+                    throw new CorruptionException(tx.path(), -1, "the backend has no bucket " + name);
+                }
+            }
         }
         if (!Arrays.stream(Bucket.values()).allMatch(bucket -> existing.contains(bucket.bytes()))) {
             try (var tx = bolt.write()) {
