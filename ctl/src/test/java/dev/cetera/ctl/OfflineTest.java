@@ -1,5 +1,6 @@
 package dev.cetera.ctl;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -121,6 +122,78 @@ class OfflineTest {
                 .isEqualTo("Failed to defragment etcd data[" + path("nosuch") + "] (open "
                         + snap("nosuch").resolve("db") + ": no such file or directory)\n");
         assertThat(directory.resolve("nosuch")).doesNotExist();
+    }
+
+    // ---- checksums ----
+
+    /// A backend with checksums, as a member leaves it, and with one value at revision 2.
+    private Path indexedDatabase(String member) throws IOException {
+        var path = Files.createDirectories(snap(member)).resolve("db");
+        try (var backend = Backend.open(Disk.real(), path)) {
+            var pair = KeyValue.put("k".getBytes(UTF_8), 2, 2, 1, "ORIGINAL".getBytes(UTF_8), 0);
+            backend.put(Bucket.KEY, Revision.putKey(2, 0), pair.encoded());
+            backend.consistentIndex(1);
+            backend.commit();
+            try (var _ = Store.restore(backend).store()) {
+                backend.commit();
+            }
+        }
+        return path;
+    }
+
+    private static void replace(Path file, String text, String by) throws IOException {
+        Files.writeString(file, Files.readString(file, ISO_8859_1).replace(text, by), ISO_8859_1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, defrag --data-dir DIR",
+        "3, migrate --data-dir DIR",
+        "3, snapshot status DIR/member/snap/db",
+        "3, snapshot restore DIR/member/snap/db --skip-hash-check --data-dir NEW",
+        "2, backup --with-v3 --data-dir DIR --backup-dir NEW",
+        "3, cluster doctor --data-dir DIR"
+    })
+    void aDamagedValueFailsTheCommandAndKeepsItsChecksum(String api, String line) throws IOException {
+        var database = indexedDatabase("m");
+        log("m", set("/a", "1"), set("/late", "2"));
+        replace(database, "ORIGINAL", "ORIGINAM");
+        var before = Files.readAllBytes(database);
+
+        var words = Stream.of(line.split(" ", -1))
+                .map(word -> word.replace("NEW", path("new")).replace("DIR", path("m")));
+        var result = CommandResult.line(Map.of("ETCDCTL_API", api), words.toArray(String[]::new));
+        assertThat(result.code()).isNotZero();
+        assertThat(result.out() + result.err()).contains("checksum mismatch at key revision 2");
+        assertThat(database).hasBinaryContent(before);
+        assertThat(directory.resolve("new")).doesNotExist();
+    }
+
+    @Test
+    void aDamagedBucketNameDoesNotDropTheChecksums() throws IOException {
+        var database = indexedDatabase("m");
+        replace(database, "authUsers", "authUserr");
+        assertThat(CommandResult.line("defrag", "--data-dir", path("m")).err()).contains("no bucket authUsers");
+    }
+
+    @Test
+    void aDefragmentedBackendKeepsItsChecksums() throws IOException {
+        var database = indexedDatabase("m");
+        assertThat(CommandResult.line("defrag", "--data-dir", path("m")).code()).isZero();
+        replace(database, "ORIGINAL", "ORIGINAM");
+        assertThat(CommandResult.line("snapshot", "status", database.toString()).err())
+                .contains("checksum mismatch at key revision 2");
+    }
+
+    @Test
+    void aMigrationOverExistingRevisionsIsIndexedAnew() throws IOException {
+        var database = indexedDatabase("m");
+        log("m", set("/a", "1"), set("/b", "2"), set("/c", "3"), set("/late", "4"));
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m")).code()).isZero();
+        try (var backend = Backend.open(Disk.real(), database);
+                var store = Store.restore(backend).store()) {
+            assertThat(store.indexed()).isEqualTo(3);
+        }
     }
 
     // ---- migrate ----

@@ -18,6 +18,13 @@ public final class RecordCheck {
         this.cursor = file.cursor(Bucket.KEY);
     }
 
+    /// Verifies a whole file, unless it has no checksums.
+    public static void verify(Snapshot file) throws IOException {
+        if (file.annotation() != null) {
+            new RecordCheck(file).finish();
+        }
+    }
+
     /// Scans until the records read so far have `total` bytes, or there are no more.
     public void scanTo(long total) throws IOException {
         while (bytes < total && cursor.next()) {

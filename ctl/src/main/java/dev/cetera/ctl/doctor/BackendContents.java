@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// @param checkpointedLeases the number of leases that have a remaining TTL
 record BackendContents(
         Path file,
+        Integrity integrity,
         long sizeBytes,
         long consistentIndex,
         long revision,
@@ -51,18 +52,20 @@ record BackendContents(
         T read(byte[] key, byte[] value) throws IOException;
     }
 
-    /// Reads the file after checking all its pages.
-    static BackendContents read(Path path) throws IOException {
+    /// Reads the file after checking all its pages and checksums.
+    static BackendContents read(Path path, Path indexDirectory) throws IOException {
         try (var file = Snapshot.of(Disk.real(), path)) {
             var problems = file.check();
             if (!problems.isEmpty()) {
                 throw file.corrupt(problems.getFirst());
             }
+            var integrity = Integrity.verify(file, indexDirectory);
             var cluster = new StoredCluster(file);
             long compacted = Math.max(
                     file.compaction(MetaKey.SCHEDULED_COMPACTION), file.compaction(MetaKey.FINISHED_COMPACTION));
             return new BackendContents(
                     path,
+                    integrity,
                     file.size(),
                     file.consistentIndex(),
                     Math.max(lastRevision(file), compacted),

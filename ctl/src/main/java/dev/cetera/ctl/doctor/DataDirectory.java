@@ -34,6 +34,10 @@ public record DataDirectory(Path path, Path wal) {
         return snap().resolve("db");
     }
 
+    Path index() {
+        return path.resolve("member/index");
+    }
+
     /// Takes the backend's lock, which blocks a member from starting. Files are opened read-only.
     ///
     /// @throws CommandException if this is not a data directory, or it is in use

@@ -39,6 +39,7 @@ final class DirectoryChecks {
             new MembershipChecks(member, findings).run();
             TargetChecks.ofFiles(member, findings);
             var backend = member.backend();
+            backend.integrity().report(member, findings);
             StorageChecks.quota(
                     member.name(),
                     backend.sizeBytes(),

@@ -63,20 +63,21 @@ record StoppedMember(
     /// Reads the backend that the member would start from. If it stopped while installing a snapshot, that is the
     /// received file.
     private static BackendContents backend(DataDirectory directory, long snapshotIndex) throws IOException {
-        var own = Files.exists(directory.backend()) ? BackendContents.read(directory.backend()) : null;
+        var file = directory.backend();
+        var own = Files.exists(file) ? BackendContents.read(file, directory.index()) : null;
         if (own != null && own.consistentIndex() >= snapshotIndex) {
             return own;
         }
         var received = new Snapshots(Disk.real(), directory.snap(), (_, _) -> {}).database(snapshotIndex);
         if (Files.exists(received)) {
-            return BackendContents.read(received);
+            return BackendContents.read(received, directory.index());
         }
         // Go etcd accepts a backend without an index, which has never had v3 data.
         if (own != null && own.consistentIndex() == 0) {
             return own;
         }
         throw new CorruptionException(
-                directory.backend(),
+                file,
                 -1,
                 own == null
                         ? "the file is missing"

@@ -1,10 +1,13 @@
 package dev.cetera.ctl.migrate;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.ctl.print.JsonPrinter;
 import dev.cetera.golang.RawText;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.RecordCheck;
+import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import dev.cetera.v2.V2Node;
 import java.io.IOException;
@@ -124,7 +127,14 @@ public record Migration(Backend backend, long upTo) {
     }
 
     /// Commits all keys atomically with the consistent index, so that the entries up to `upTo` are not applied again.
+    ///
+    /// The keys may precede or replace existing records, which neither the key index nor the records' checksum allows
+    /// for. Both are dropped, after a last verification, and the next start rebuilds them.
     private void commit() throws IOException {
+        try (var file = backend.snapshot()) {
+            RecordCheck.verify(file);
+        }
+        var _ = backend.annotate(backend.generation(), old -> old.withCheckpoint(ByteString.EMPTY, RecordSums.EMPTY));
         backend.consistentIndex(Math.max(upTo, backend.consistentIndex()));
         backend.commit();
     }

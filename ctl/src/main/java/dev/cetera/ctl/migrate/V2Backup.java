@@ -15,6 +15,7 @@ import dev.cetera.raft.HardState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MalformedException;
+import dev.cetera.schema.RecordCheck;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
@@ -52,6 +53,8 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         var copy = Files.copy(snapDirectory.resolve("db"), targetSnap.resolve("db"));
         long consistentIndex;
         try (var backend = dev.cetera.schema.Snapshot.of(disk, copy)) {
+            // Resetting the cluster drops the checksums.
+            RecordCheck.verify(backend);
             consistentIndex = backend.consistentIndex();
         }
         if (log.snapshot() != null && consistentIndex < log.snapshot().meta().index()) {

@@ -18,6 +18,7 @@ import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
@@ -50,7 +51,10 @@ public record Restore(
     /// Replaces the old cluster's membership and consistent index, which do not apply to the new cluster.
     private void resetBackend() throws IOException {
         // Opening an empty or zeroed file for writing would turn it into an empty database.
-        Bolt.view(disk, snapDirectory.resolve("db")).close();
+        try (var file = dev.cetera.schema.Snapshot.of(disk, snapDirectory.resolve("db"))) {
+            // A file from a data directory has checksums, which the commit below drops.
+            RecordCheck.verify(file);
+        }
         try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             resetCluster(tx, founding.members(), founding.members().size(), TERM);

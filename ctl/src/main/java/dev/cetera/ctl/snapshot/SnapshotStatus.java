@@ -6,6 +6,8 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordCheck;
+import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,18 +25,23 @@ import java.util.zip.CRC32C;
 public record SnapshotStatus(long hash, long revision, long totalKeys, long totalSize, String storageVersion) {
     private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);
 
-    /// Checks the integrity of all pages and then computes the status.
+    /// Computes the status. Checks all pages, and the checksums of a file from a data directory.
     ///
     /// @throws IOException if the file cannot be read or is corrupt
     public static SnapshotStatus of(Disk disk, Path file) throws IOException {
+        SnapshotStatus status;
         try (var tx = Bolt.view(disk, file)) {
             var errors = tx.check();
             if (!errors.isEmpty()) {
                 throw new IOException("snapshot file integrity check failed. " + errors.size() + " errors found.\n"
                         + String.join("\n", errors));
             }
-            return read(tx);
+            status = read(tx);
         }
+        try (var backend = Snapshot.of(disk, file)) {
+            RecordCheck.verify(backend);
+        }
+        return status;
     }
 
     private static SnapshotStatus read(ReadTx tx) throws CorruptionException {

@@ -13,6 +13,7 @@ import dev.cetera.disk.LockedException;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.schema.Backend;
+import dev.cetera.schema.RecordCheck;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,6 +94,9 @@ public final class DefragCommand {
         var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(path.toString())
                 + ". To defrag a running etcd instance, omit --data-dir.";
         try (var backend = openWhenUnlocked(session, path, hint)) {
+            try (var file = backend.snapshot()) {
+                RecordCheck.verify(file);
+            }
             backend.defragment();
         }
     }

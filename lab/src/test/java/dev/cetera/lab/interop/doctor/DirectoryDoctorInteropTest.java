@@ -64,7 +64,7 @@ class DirectoryDoctorInteropTest {
         assertThat(restore.start().waitFor()).isZero();
         assertThat(onDirectories("", restored).findings())
                 .extracting(Finding::check)
-                .containsExactly("zombie-member", "stale-member-row");
+                .containsExactly("zombie-member", "stale-member-row", "no-checksums");
 
         restored.start(Program.etcd("3.4"), FAST_START);
         restored.terminate();
@@ -156,7 +156,9 @@ class DirectoryDoctorInteropTest {
         var member = cluster.member(0);
         long id = cluster.idOf(member, member);
         member.terminate();
-        assertThat(onDirectories("--target 3.7", member).findings()).isEmpty();
+        assertThat(onDirectories("--target 3.7", member).findings())
+                .extracting(Finding::check)
+                .containsExactly("no-checksums");
         assertThat(onDirectories("--target 3.4", member).problems())
                 .containsExactly("UNSAFE newer-version m1", "UNSAFE newer-entries m1");
 
@@ -235,7 +237,7 @@ class DirectoryDoctorInteropTest {
 
         // A power loss leaves the last sectors of a write unwritten.
         overwrite(segment, (offsetOf("LATE", segment) - 1024) / 512 * 512L, new byte[4096]);
-        assertThat(onDirectories("", member).findings()).isEmpty();
+        assertThat(onDirectories("", member).findings()).extracting(Finding::check).containsExactly("no-checksums");
 
         overwrite(segment, offsetOf("EARLY", segment), "WRONG".getBytes(ISO_8859_1));
         var report = onDirectories("", member);
