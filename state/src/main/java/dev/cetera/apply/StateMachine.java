@@ -60,6 +60,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -300,19 +301,18 @@ public final class StateMachine implements Closeable {
     /// Returns the error that the ranges of a write transaction would cause if it were applied now. Returns null if
     /// it would succeed or fail for another reason. An alarm takes precedence over that error, as at apply time.
     public @Nullable Refusal refusesRanges(TxnRequest request) throws IOException {
-        while (true) {
-            var view = store.view();
-            var refusal = txnApplier.refusesRanges(view, request);
-            if (view.isOvertaken()) {
-                continue;
-            }
-            if (refusal == null) {
-                return null;
-            }
-            var entry = InternalRaftRequest.newBuilder().setTxn(request).build();
-            var alarm = checkAlarms(entry, ApplyRules.of(Releases.applying(clusterVersion())));
-            return alarm != null ? alarm : refusal;
+        Outcome<Optional<Refusal>> result = store.read(view -> {
+            var found = txnApplier.refusesRanges(view, request);
+            return view.isOvertaken()
+                    ? new Outcome.Refused<>(Refusal.COMPACTED)
+                    : new Outcome.Done<>(Optional.ofNullable(found));
+        });
+        if (!(result instanceof Outcome.Done<Optional<Refusal>>(var refusal)) || refusal.isEmpty()) {
+            return null;
         }
+        var entry = InternalRaftRequest.newBuilder().setTxn(request).build();
+        var alarm = checkAlarms(entry, ApplyRules.of(Releases.applying(clusterVersion())));
+        return alarm != null ? alarm : refusal.get();
     }
 
     // Methods confined to the applier

@@ -6,7 +6,6 @@ import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.OpenMode;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HexFormat;
@@ -60,9 +59,8 @@ public final class IndexDirectory {
         Run run = null;
         try {
             var bytes = new byte[Footer.BYTES];
-            long size = file.size();
-            file.read(ByteBuffer.wrap(bytes), Math.max(0, size - Footer.BYTES));
-            var footer = Footer.decode(bytes);
+            boolean read = Run.readFully(file, bytes, Math.max(0, file.size() - Footer.BYTES));
+            var footer = read ? Footer.decode(bytes) : null;
             var root = footer == null || footer.checksum() != id.checksum() ? null : Run.read(file, footer.root());
             run = footer == null || root == null ? null : new Run(this, id.number(), file, footer, root);
             return run;
@@ -92,10 +90,10 @@ public final class IndexDirectory {
         }
     }
 
-    /// Records that a block has a wrong checksum, and returns the exception to throw.
+    /// Records that a block is unreadable or has a wrong checksum, and returns the exception to throw.
     CorruptionException damaged(Path file, long offset) {
         var found = new CorruptionException(
-                file, offset, "checksum mismatch in the key index; the next start rebuilds it from the backend");
+                file, offset, "read error or checksum mismatch in the key index; the next start rebuilds it");
         damage = found;
         if (damagedFiles.add(file)) {
             try {

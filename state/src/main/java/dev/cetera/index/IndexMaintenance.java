@@ -19,8 +19,8 @@ public final class IndexMaintenance {
     /// All runs are merged when one entry in this many is obsolete.
     private static final int OBSOLETE_DIVISOR = 3;
 
-    /// The steps without merging after a merge has filled the disk, about a minute.
-    private static final int STEPS_AFTER_FULL_DISK = 600;
+    /// The steps for which merges stay smaller after one has filled the disk, about an hour.
+    private static final int LIMITED_STEPS = 36_000;
 
     /// A merge in progress.
     ///
@@ -39,7 +39,11 @@ public final class IndexMaintenance {
     private volatile RunSet runs;
     private volatile long irregularRevision;
     private long obsolete;
-    private int pausedSteps;
+
+    /// The most entries that a merge may read, for the next `limitedSteps` steps.
+    private long mergeLimit = Long.MAX_VALUE;
+
+    private int limitedSteps;
 
     /// Null while the index is being rebuilt.
     private @Nullable Backend backend;
@@ -100,16 +104,32 @@ public final class IndexMaintenance {
     /// @return false if there was nothing to do
     public boolean step() throws IOException {
         directory.requireIntact();
-        boolean worked = flush();
-        if (pausedSteps > 0 && runs.runs().size() < Checkpoint.MAX_RUNS) {
-            pausedSteps--;
-        } else {
-            worked |= merge();
+        if (limitedSteps > 0 && --limitedSteps == 0) {
+            mergeLimit = Long.MAX_VALUE;
         }
+        try {
+            boolean worked = commit();
+            worked |= flush();
+            worked |= merge();
+            worked |= commit();
+            return worked;
+        } catch (DiskFullException full) {
+            // Unfinished merges may be what fills the disk. Smaller ones keep the number of runs down in the meantime.
+            if (!jobs.isEmpty()) {
+                mergeLimit = entries(jobs.getLast().inputs) / 2;
+                limitedSteps = LIMITED_STEPS;
+            }
+            cancelMerges();
+            throw full;
+        }
+    }
+
+    /// Commits the latest checkpoint, and deletes the files that it no longer names.
+    private boolean commit() throws IOException {
+        boolean worked = uncommitted;
         if (uncommitted && backend != null) {
             backend.commit();
             uncommitted = false;
-            worked = true;
         }
         while (!retired.isEmpty()) {
             directory.delete(retired.removeLast());
@@ -140,18 +160,16 @@ public final class IndexMaintenance {
     }
 
     private boolean merge() throws IOException {
-        try {
-            startMerge();
-            var job = jobs.peek();
-            if (job != null && job.merge.step(directory.limits().mergedEntries())) {
-                finish(job);
-            }
-            return job != null;
-        } catch (DiskFullException full) {
-            pausedSteps = STEPS_AFTER_FULL_DISK;
-            cancelMerges();
-            throw full;
+        startMerge();
+        var job = jobs.peek();
+        if (job != null && job.merge.step(directory.limits().mergedEntries())) {
+            finish(job);
         }
+        return job != null;
+    }
+
+    private static long entries(List<Run> some) {
+        return some.stream().mapToLong(run -> run.footer().entries()).sum();
     }
 
     /// Merges each run with all newer ones once these are together as large. There are then about log n runs, and each
@@ -161,13 +179,15 @@ public final class IndexMaintenance {
         var idle = jobs.isEmpty() ? all : all.subList(0, all.indexOf(jobs.element().inputs.getFirst()));
         int count = 0;
         long newer = 0;
-        for (int i = 0; i < idle.size(); i++) {
+        for (int i = 0; i < idle.size() && newer + idle.get(i).footer().entries() <= mergeLimit; i++) {
             long entries = idle.get(i).footer().entries();
             count = newer >= entries ? i + 1 : count;
             newer += entries;
         }
-        if (jobs.isEmpty() && (obsolete * OBSOLETE_DIVISOR >= newer || all.size() >= Checkpoint.MAX_RUNS)) {
+        if (jobs.isEmpty() && newer == runs.entries() && obsolete * OBSOLETE_DIVISOR >= newer) {
             count = all.size();
+        } else if (jobs.isEmpty() && all.size() >= Checkpoint.MAX_RUNS) {
+            count = Math.max(count, 2);
         }
         if (count > 0) {
             var inputs = List.copyOf(idle.subList(0, count));
@@ -179,8 +199,7 @@ public final class IndexMaintenance {
     private void finish(Job job) throws IOException {
         var merged = job.output.finish();
         jobs.pop().output.close();
-        long dropped = job.inputs.stream().mapToLong(run -> run.footer().entries()).sum()
-                - (merged == null ? 0 : merged.footer().entries());
+        long dropped = entries(job.inputs) - (merged == null ? 0 : merged.footer().entries());
         boolean includesOldest = job.inputs.contains(runs.runs().getLast());
         obsolete = Math.max(0, obsolete - (includesOldest ? job.obsolete : dropped));
         replace(job.inputs, merged, runs.revision(), sums -> sums);

@@ -4,6 +4,7 @@ import dev.cetera.disk.DiskFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
@@ -28,13 +29,22 @@ final class Run implements Layer {
         this.root = root;
     }
 
-    /// Reads a block, or returns null if its checksum is wrong.
+    /// Reads a block, or returns null if it is unreadable or its checksum is wrong.
     static @Nullable Block read(DiskFile file, BlockPointer pointer) throws IOException {
         var bytes = new byte[pointer.length()];
-        int read = file.read(ByteBuffer.wrap(bytes), pointer.offset());
+        boolean read = readFully(file, bytes, pointer.offset());
         var crc = new CRC32C();
         crc.update(bytes);
-        return read == bytes.length && (int) crc.getValue() == pointer.checksum() ? new Block(bytes) : null;
+        return read && (int) crc.getValue() == pointer.checksum() ? new Block(bytes) : null;
+    }
+
+    /// Returns false at the end of the file and at a disk error, which a rebuild can repair.
+    static boolean readFully(DiskFile file, byte[] into, long offset) throws IOException {
+        try {
+            return file.read(ByteBuffer.wrap(into), offset) == into.length;
+        } catch (FileSystemException _) {
+            return false;
+        }
     }
 
     long number() {

@@ -1,5 +1,6 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.disk.DiskFullException;
 import dev.cetera.index.IndexDirectory;
 import dev.cetera.index.KeyIndex;
 import dev.cetera.schema.Annotation;
@@ -145,8 +146,15 @@ final class IndexLoader {
 
     private void endRevision() throws IOException {
         if (index.endRevision() && rebuilding) {
-            while (index.maintenance().step()) {
+            try {
+                while (index.maintenance().step()) {
+                    var _ = index.refresh();
+                }
+            } catch (DiskFullException full) {
                 var _ = index.refresh();
+                if (index.isBehind()) {
+                    throw full;
+                }
             }
         }
     }

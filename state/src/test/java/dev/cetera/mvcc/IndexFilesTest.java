@@ -140,6 +140,37 @@ class IndexFilesTest {
     }
 
     @Test
+    void anUnreadableFileCausesARebuild() throws IOException {
+        var disk = fixture.disk.kill();
+        disk.failReads(fixture.disk.files().keySet().stream().filter(file -> file.startsWith(IndexFixture.INDEX)).toList().getLast()::equals);
+        assertRebuilt(new IndexFixture(disk), 500);
+    }
+
+    @Test
+    void writesContinueWhileTheLargestMergeDoesNotFitOnTheDisk() throws IOException {
+        fixture.put(500, 3000).delete(100, 3000).compact();
+        fixture.put(0, 3000).compact();
+        int failures = 0;
+        for (int round = 0; round < 150; round++) {
+            for (int i = 0; i < 50; i++) {
+                Operation.run(fixture.store, List.of(new Operation.Put(key(round * 50 + i), value(i), 0)));
+            }
+            fixture.backend.consistentIndex(fixture.backend.consistentIndex() + 1);
+            fixture.backend.commit();
+            fixture.disk.limitCapacity(fixture.disk.usedBytes() + 70_000);
+            try {
+                fixture.store.maintain();
+            } catch (DiskFullException _) {
+                failures++;
+            }
+            fixture.disk.limitCapacity(Long.MAX_VALUE);
+            fixture.store.tidy();
+            assertThat(fixture.store.isIndexBehind()).as("round %s", round).isFalse();
+        }
+        assertThat(failures).isBetween(1, 8);
+    }
+
+    @Test
     void aFullDiskKeepsEntriesInMemoryAndAppliesBackpressure() throws IOException {
         var files = fixture.indexFiles();
         for (int i = 500; i < 800; i++) {

@@ -343,6 +343,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
             return;
         }
         compactionFullAt = 0;
+        if (more && store.isIndexBehind()) {
+            effects.committed(); // the step may have flushed the index
+        }
         if (!more) {
             compactions.remove();
             long took = time.nanos() - compactingSince;
