@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -88,9 +87,15 @@ public final class Snapshots {
         disk.syncDirectory(dir);
     }
 
+    /// Decides whether a snapshot may be used.
+    @FunctionalInterface
+    public interface Validator {
+        boolean accepts(SnapshotMeta meta) throws IOException;
+    }
+
     /// Returns the newest readable snapshot that `valid` accepts, or null if there is none. Corrupt files are
     /// renamed with the suffix `.broken`.
-    public @Nullable Snapshot newest(Predicate<SnapshotMeta> valid) throws IOException {
+    public @Nullable Snapshot newest(Validator valid) throws IOException {
         var names = new ArrayList<String>();
         for (var name : disk.list(dir)) {
             if (name.endsWith(SNAPSHOT)) {
@@ -101,7 +106,7 @@ public final class Snapshots {
         }
         for (var name : names.reversed()) {
             var snapshot = loadOrMarkBroken(name);
-            if (snapshot != null && valid.test(snapshot.meta())) {
+            if (snapshot != null && valid.accepts(snapshot.meta())) {
                 return snapshot;
             }
         }

@@ -143,6 +143,11 @@ public final class Wal implements Closeable {
         return WalDirectory.validSnapshots(disk, dir);
     }
 
+    /// Returns whether [#validSnapshots] contains a mark. If it does, only the segments from that snapshot on are read.
+    public static boolean isValidSnapshot(Disk disk, Path dir, SnapshotMark mark) throws IOException {
+        return WalDirectory.isValidSnapshot(disk, dir, mark);
+    }
+
     /// Appends the entries, followed by the hard state if it has changed. If the current segment is full, syncs it
     /// and cuts a new one. Otherwise nothing is durable before [#sync], which may be skipped if only the commit
     /// index changed.

@@ -144,12 +144,27 @@ final class WalDirectory {
         }
     }
 
+    static boolean isValidSnapshot(Disk disk, Path dir, Wal.SnapshotMark mark) throws IOException {
+        var all = SegmentName.all(disk, dir, QUIET);
+        int first = all.size() - 1;
+        while (first > 0 && Long.compareUnsigned(all.get(first).index(), mark.index()) > 0) {
+            first--;
+        }
+        return validSnapshots(disk, dir, all.subList(first, all.size())).contains(mark)
+                || (first > 0 && validSnapshots(disk, dir, all).contains(mark));
+    }
+
     static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir) throws IOException {
+        return validSnapshots(disk, dir, SegmentName.all(disk, dir, QUIET));
+    }
+
+    private static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir, List<SegmentName> segments)
+            throws IOException {
         var files = new ArrayList<DiskFile>();
         var marks = new ArrayList<Wal.SnapshotMark>();
         var state = HardState.NONE;
         try {
-            openForReading(disk, dir, SegmentName.all(disk, dir, QUIET), files);
+            openForReading(disk, dir, segments, files);
             var records = new RecordReader(files);
             while (records.next() == RecordReader.Step.RECORD) {
                 try {

@@ -44,9 +44,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Opens or creates a data directory. A member with a WAL restarts from its files regardless of the bootstrap flags;
@@ -262,14 +260,14 @@ public final class Bootstrap {
     }
 
     private Result restart(V2Deprecation v2Deprecation) throws IOException {
-        var valid = new HashSet<>(Wal.validSnapshots(disk, config.logDir()));
-        var snapshot = snapshots.newest(meta -> valid.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
+        var snapshot = snapshots.newest(
+                meta -> Wal.isValidSnapshot(disk, config.logDir(), new Wal.SnapshotMark(meta.index(), meta.term())));
         var v2Store = new V2Store();
         var members = new Members(v2Store, config.settings().get(MemberSetting.MAX_LEARNERS));
         if (snapshot != null) {
             recoverV2Store(snapshot, v2Store, members);
         } else if (!disk.exists(config.backendFile())) {
-            requireNotRestored(valid);
+            requireNotRestored(Wal.validSnapshots(disk, config.logDir()));
         }
         var backend =
                 opened(new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
@@ -376,7 +374,7 @@ public final class Bootstrap {
     /// Fails if a restored member has lost both its backend and its snapshot. Restored keys exist only in the
     /// backend, not in any entry, and only a restore records a snapshot of term 1 in the WAL. If the WAL survived
     /// on another disk, it would be replayed on an empty store, and this member would silently diverge.
-    private void requireNotRestored(Set<Wal.SnapshotMark> marks) throws StartException {
+    private void requireNotRestored(List<Wal.SnapshotMark> marks) throws StartException {
         if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
             throw new StartException(
                     "this member was restored from a backup, and its keys are lost: found neither "
