@@ -32,6 +32,7 @@ public final class RecordCheck {
             if (!Revision.isKey(key)) {
                 throw file.corrupt("invalid revision in bucket key after revision " + lastRevision);
             }
+            cursor.checkBranchKeys();
             var record = cursor.value();
             found = found.plus(key, record);
             lastRevision = Revision.mainOf(key);

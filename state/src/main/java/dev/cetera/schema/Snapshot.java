@@ -114,6 +114,7 @@ public final class Snapshot implements Closeable {
             if (bucket != Bucket.KEY && has(bucket)) {
                 var cursor = cursor(bucket);
                 while (cursor.next()) {
+                    cursor.checkBranchKeys();
                     rows += Annotation.rowChecksum(bucket, cursor.key(), cursor.value());
                 }
             }

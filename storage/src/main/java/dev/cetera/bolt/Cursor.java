@@ -124,6 +124,27 @@ public final class Cursor {
         return isBucket() ? MemorySegment.NULL : leaf().valueInPlace(index[depth - 1]);
     }
 
+    /// Verifies the branch keys above the current key, which a scan does not otherwise read. It does so only at the two
+    /// ends of a leaf, so a scan can call it for every key.
+    public void checkBranchKeys() throws CorruptionException {
+        int inLeaf = index[depth - 1];
+        if (depth == 1 || (inLeaf > 0 && inLeaf < leaf().count() - 1)) {
+            return;
+        }
+        var key = key();
+        var below = key;
+        for (int level = depth - 2; level >= 0; level--) {
+            var branch = path[level];
+            int i = index[level];
+            var lower = branch.key(i);
+            if (Arrays.compareUnsigned(lower, below) > 0
+                    || (i + 1 < branch.count() && Arrays.compareUnsigned(key, branch.key(i + 1)) >= 0)) {
+                throw pages.corrupt(-1, "a key is outside the range that its branch page gives");
+            }
+            below = lower;
+        }
+    }
+
     /// Returns whether the current element is a nested bucket.
     boolean isBucket() throws CorruptionException {
         return leaf().isBucket(index[depth - 1]);
