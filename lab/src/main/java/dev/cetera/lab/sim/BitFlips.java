@@ -1,9 +1,6 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.lab.check.ReplicaConsistency;
-import dev.cetera.mvcc.RangeQuery;
-import dev.cetera.node.engine.Engine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -12,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -25,21 +21,14 @@ final class BitFlips {
         REFUSED,
         /// The member started and lost nothing.
         HARMLESS,
-        /// The member started with different data, which only a comparison of members reveals. Backend pages
-        /// have no checksums.
-        FOUND_BY_COMPARING
+        /// The member started, and a read or a scrub failed and named the corrupt file.
+        DETECTED
     }
 
-    /// Opens a member on a disk other than its own.
-    @FunctionalInterface
-    interface Opener {
-        Engine open(FakeDisk disk) throws IOException;
-    }
+    private static final int FLIPS_PER_BACKEND = 3;
 
     /// The unit of atomic disk writes.
     private static final int SECTOR_BYTES = 512;
-
-    private static final Path DATABASE = Host.DATA.resolve("member/snap/db");
 
     private final Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
 
@@ -125,35 +114,11 @@ final class BitFlips {
         return false;
     }
 
-    /// Checks how a member handles a flipped bit in its backend. It uses a copy of the disk, because a member
-    /// cannot detect such damage and would violate its guarantees by serving the data.
-    void tryDatabase(String name, FakeDisk disk, Random random, Opener opener) throws IOException {
-        var intact = disk.copy();
-        var corrupted = disk.copy();
-        corrupted.limitCapacity(Long.MAX_VALUE); // one fault at a time
-        if (!corrupted.exists(DATABASE) || corrupted.size(DATABASE) == 0) {
-            return;
-        }
-        var before = ReplicaConsistency.of(name, intact, DATABASE);
-        corrupted.flipBit(DATABASE, random.nextInt(Math.toIntExact(corrupted.size(DATABASE))), random.nextInt(8));
-        try {
-            var engine = opener.open(corrupted);
-            try {
-                var store = engine.machine().store();
-                var _ = store.range(RangeQuery.between(new byte[] {0}, new byte[] {0}));
-                var _ = store.hashKv(0);
-            } finally {
-                engine.close();
-            }
-            var after = ReplicaConsistency.of(name, corrupted, DATABASE);
-            boolean same = after.index() < before.index()
-                    || ReplicaConsistency.difference(List.of(before, after)).isEmpty();
-            count(same ? Outcome.HARMLESS : Outcome.FOUND_BY_COMPARING);
-        } catch (IOException refused) {
-            ReferenceLog.check(names(refused, DATABASE), () -> name + " does not name its database: " + refused);
-            count(Outcome.REFUSED);
-        } catch (RuntimeException untyped) {
-            throw new IllegalStateException(name + " meets a database with a bit turned over", untyped);
+    /// Checks how a member handles flipped bits in its backend. It uses copies of the disk, so the member survives.
+    void tryDatabase(String name, FakeDisk disk, Random random, BackendFlip.Opener opener) throws IOException {
+        var flip = BackendFlip.of(name, disk, opener);
+        for (int i = 0; flip != null && i < FLIPS_PER_BACKEND; i++) {
+            count(flip.run(random));
         }
     }
 

@@ -102,6 +102,7 @@ public final class ClusterSimulation {
     private final FinalChecks finalChecks;
     private final SimLimits simLimits;
     private final BitFlips bitFlips = new BitFlips();
+    private final Report.Counts counts = new Report.Counts();
 
     /// The hosts that are members according to the log.
     private final Set<Host> toRun = new HashSet<>();
@@ -252,6 +253,7 @@ public final class ClusterSimulation {
         shuttingDown = true;
         for (var host : finalChecks.members()) {
             host.engine().close();
+            host.indexChecks().closed();
         }
         return report();
     }
@@ -303,7 +305,6 @@ public final class ClusterSimulation {
     }
 
     private Report report() {
-        var counts = new Report.Counts();
         workload.tally().rows().forEach((kind, row) -> counts.add("requests", kind.name(), row.answered()));
         var total = workload.tally().total();
         counts.add("outcomes", "answered", total.answered())
@@ -483,6 +484,11 @@ public final class ClusterSimulation {
         @Override
         public void lost(Host host) {
             faultSchedule.replace(host);
+        }
+
+        @Override
+        public void indexEvent(String event) {
+            counts.add("index", event, 1);
         }
 
         @Override

@@ -28,6 +28,12 @@ final class FaultSchedule {
         /// A bit flip in a checksummed file.
         ROT,
         DATABASE_ROT,
+        /// The key index of a stopped member is damaged or stale.
+        INDEX_DAMAGE,
+        /// A bit flip in the key index of a running member.
+        INDEX_ROT,
+        /// A crash, a disk error or a full disk during a flush or merge of the key index.
+        FAULT_IN_INDEX,
         PAUSE,
         STUCK_DISK,
         SLOW_DISK,
@@ -266,6 +272,9 @@ final class FaultSchedule {
                 return flipBit(host, up);
             }
             case DATABASE_ROT -> host.tryCorruptBackend();
+            case INDEX_DAMAGE -> host.damageIndex();
+            case INDEX_ROT -> host.flipIndexBit();
+            case FAULT_IN_INDEX -> host.failInIndex(Fault.values()[random.nextInt(Fault.values().length)]);
             case PAUSE -> host.pause(randomDuration(4_000));
             case STUCK_DISK -> host.stallDisk(randomDuration(5_000));
             case SLOW_DISK -> host.slowDown(randomDuration(10_000));

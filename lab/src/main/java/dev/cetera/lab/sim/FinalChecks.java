@@ -361,6 +361,8 @@ final class FinalChecks {
         ReferenceLog.check(difference.isEmpty(), () -> "members differ: " + difference);
         for (var host : members()) {
             await(() -> leakedResources(host));
+            await(() -> host.indexChecks().leak(host.disk(), host.engine().machine()));
+            IndexChecks.verify(host.engine().machine());
         }
         awaitWatches(); // a client may only now notice a broken stream and reconnect
         var history = workload.history(true, hosts.size());

@@ -23,12 +23,14 @@ import dev.cetera.token.TokenProvider;
 import dev.cetera.wal.WalOptions;
 import io.grpc.HandlerRegistry;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,8 @@ final class Host implements SimChannel.Target {
     static final Path DATA = Path.of("/data");
     static final Path LOG = DATA.resolve("member/wal");
     static final Path SNAPSHOTS = DATA.resolve("member/snap");
+    static final Path BACKEND = SNAPSHOTS.resolve("db");
+    static final Path INDEX = DATA.resolve("member/index");
     static final int TICK_MILLIS = 100;
     static final int ELECTION_TICKS = 10;
 
@@ -89,6 +93,9 @@ final class Host implements SimChannel.Target {
         /// Called when the member has detected disk corruption and will never start again.
         void lost(Host host);
 
+        /// Counts an event of the key index.
+        void indexEvent(String event);
+
         /// Returns the error for a violated guarantee.
         AssertionError broken(String complaint);
     }
@@ -110,6 +117,8 @@ final class Host implements SimChannel.Target {
     private final UnaryOperator<FakeDisk> diskDecorator;
     private final SimLimits simLimits;
     private final BitFlips bitFlips;
+    private final IndexChecks indexChecks;
+    private final IndexFaults indexFaults = new IndexFaults();
     private @Nullable SimServices simServices;
     private TokenProvider tokenProvider = TokenProvider.none();
 
@@ -150,6 +159,9 @@ final class Host implements SimChannel.Target {
     /// The file with a flipped bit, if any.
     private @Nullable Path corruptFile;
 
+    /// The index file in which a bit was flipped while the member was running, if any.
+    private @Nullable Path corruptIndexFile;
+
     private long memberId;
 
     /// Whether the member has been leader since it started.
@@ -181,6 +193,7 @@ final class Host implements SimChannel.Target {
         this.diskDecorator = diskDecorator;
         this.simLimits = simLimits;
         this.bitFlips = bitFlips;
+        this.indexChecks = new IndexChecks(name, environment::indexEvent);
         this.clock = clock;
         this.environment = environment;
         this.logListener = logListener;
@@ -286,6 +299,10 @@ final class Host implements SimChannel.Target {
         return Objects.requireNonNull(log);
     }
 
+    IndexChecks indexChecks() {
+        return indexChecks;
+    }
+
     FakeDisk disk() {
         return disk;
     }
@@ -339,7 +356,7 @@ final class Host implements SimChannel.Target {
             tryEmptyDisk();
         }
         tokenProvider = newTokenProvider();
-        var nodeEnvironment = nodeEnvironment(environment.link(this), environment.peers(this), tokenProvider)
+        var nodeEnvironment = nodeEnvironment(environment.link(this), environment.peers(this), tokenProvider, this::failed)
                 .withReading(task -> soon(incarnation, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
                 .withContinueSoon(() -> soon(
                         incarnation,
@@ -352,6 +369,7 @@ final class Host implements SimChannel.Target {
                 })
                 .withRemoved(() -> soon(incarnation, 0, this::leave));
         failing = false;
+        var observedDisk = indexChecks.beforeStart(disk);
         var bad = unreadable;
         if (bad != null) {
             disk.failReads(path -> path.toString().endsWith(bad));
@@ -361,7 +379,7 @@ final class Host implements SimChannel.Target {
         var files = snapshotFiles();
         Engine opened;
         try {
-            opened = Engine.open(new StepDisk(disk), config(), feed, nodeEnvironment);
+            opened = Engine.open(new StepDisk(observedDisk), config(), feed, nodeEnvironment);
         } catch (SimulatedCrash | IOException refused) {
             if (corruptFile != null && !isInjected(refused)) {
                 handleCorruptStart(refused, corruptFile);
@@ -375,6 +393,8 @@ final class Host implements SimChannel.Target {
             corruptFile = null;
         }
         checkReceived(files, opened.machine().backend().committedIndex());
+        indexChecks.started(opened.machine());
+        indexFaults.remember(disk);
         engine = opened;
         memberId = opened.memberId();
         simServices = SimServices.of(opened, feed, simLimits, clock, new Executors(incarnation));
@@ -449,8 +469,9 @@ final class Host implements SimChannel.Target {
         return new CheckedTokenProvider(name, simple, TOKEN_TTL, clock::nanos);
     }
 
-    private NodeEnvironment nodeEnvironment(RaftTransport transport, PeerClient peerClient, TokenProvider tokens) {
-        return NodeEnvironment.of(clock, transport, peerClient, random.nextLong(), this::failed)
+    private NodeEnvironment nodeEnvironment(
+            RaftTransport transport, PeerClient peerClient, TokenProvider tokens, Consumer<Throwable> fatal) {
+        return NodeEnvironment.of(clock, transport, peerClient, random.nextLong(), fatal)
                 .withWalOptions(new WalOptions(WAL_SEGMENT_BYTES))
                 .withLogLimits(simLimits.logLimits())
                 .withSizes(simLimits.sizes())
@@ -488,6 +509,7 @@ final class Host implements SimChannel.Target {
         log = null;
         life++;
         faultAt = Long.MAX_VALUE;
+        corruptIndexFile = null;
         environment.stopped(this);
         finishLongWork();
     }
@@ -529,6 +551,7 @@ final class Host implements SimChannel.Target {
         SimThread.yieldPoint();
         switch (why) {
             case SimulatedCrash crash -> throw crash;
+            case UncheckedIOException unchecked -> failed(Objects.requireNonNull(unchecked.getCause()));
             case IOException broken -> {
                 failing = true;
                 int incarnation = life;
@@ -551,7 +574,9 @@ final class Host implements SimChannel.Target {
         trace.add(name, "stops:", String.valueOf(why.getMessage()));
         boolean joins = config().clustering().beginning() == Clustering.Beginning.JOIN;
         boolean expected = isInjected(why) || (why instanceof StartException && joins) || disk.operations() >= faultAt;
-        if (!expected) {
+        if (corruptIndexFile != null && IndexFaults.reports(why, corruptIndexFile)) {
+            environment.indexEvent("stop at a flipped bit");
+        } else if (!expected) {
             var broken = environment.broken(name + " stops, and its disk is well: " + why);
             broken.initCause(why);
             throw broken;
@@ -689,7 +714,40 @@ final class Host implements SimChannel.Target {
         }
     }
 
-    /// Tests a flipped backend bit on a copy of the disk.
+    /// Cuts the power, and damages the key index or makes it stale.
+    void damageIndex() throws IOException {
+        losePower();
+        disk.limitCapacity(Long.MAX_VALUE);
+        var kind = indexFaults.inject(disk, random);
+        disk.limitCapacity(capacity);
+        if (kind != null) {
+            trace.add(name, "has a fault in its index:", kind.name());
+            environment.indexEvent(kind.name());
+            indexChecks.expectDamage();
+        }
+    }
+
+    /// Flips a bit in an index file of the running member, which must stop if it reads that block.
+    void flipIndexBit() throws IOException {
+        if (corruptIndexFile == null) {
+            corruptIndexFile = IndexFaults.flipBit(disk, random);
+            trace.add(name, "has a flipped bit in", String.valueOf(corruptIndexFile));
+            if (corruptIndexFile != null) {
+                indexChecks.expectDamage();
+            }
+        }
+    }
+
+    /// Fails one of the disk operations with which the next flush or merge of the index writes its file.
+    void failInIndex(Fault fault) {
+        trace.add(name, "has a disk that will fail in the index:", fault.name());
+        int skipped = random.nextInt(2);
+        // Only a write may find the disk full; a sync that does is fatal.
+        int operations = fault == Fault.NO_SPACE ? 1 : 1 + random.nextInt(5);
+        indexChecks.disk().onNewFile(skipped, () -> failSoon(fault, operations));
+    }
+
+    /// Tests flipped backend bits on copies of the disk.
     void tryCorruptBackend() throws IOException {
         bitFlips.tryDatabase(
                 name,
@@ -699,7 +757,7 @@ final class Host implements SimChannel.Target {
                         copy,
                         config(),
                         _ -> {},
-                        nodeEnvironment(RaftTransport.NONE, PeerClient.NONE, newTokenProvider())));
+                        nodeEnvironment(RaftTransport.NONE, PeerClient.NONE, newTokenProvider(), _ -> {})));
     }
 
     /// Makes the member report wrong hashes from now on.
@@ -719,7 +777,8 @@ final class Host implements SimChannel.Target {
         crashInDefragmentation = 0;
         unreadable = null;
         liftCapacityLimit();
-        if (engine != null && faultAt != Long.MAX_VALUE) {
+        indexChecks.disk().onNewFile(0, () -> {});
+        if (engine != null && (faultAt != Long.MAX_VALUE || corruptIndexFile != null)) {
             kill(); // restart with a disk that has no pending fault
         }
         pausedUntil = Math.min(pausedUntil, eventQueue.now());
@@ -771,7 +830,7 @@ final class Host implements SimChannel.Target {
         }
         try {
             what.happen();
-        } catch (SimulatedCrash | IOException failed) {
+        } catch (SimulatedCrash | IOException | UncheckedIOException failed) {
             stopped(failed);
             return;
         }
@@ -844,6 +903,9 @@ final class Host implements SimChannel.Target {
                 wake(stage);
             } else {
                 led |= leads();
+                if (!failing) {
+                    indexChecks.stepped(engine().machine());
+                }
                 environment.stepped(this);
                 wake();
             }

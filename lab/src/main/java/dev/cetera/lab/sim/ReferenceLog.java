@@ -773,7 +773,7 @@ final class ReferenceLog {
         }
     }
 
-    private static AuthModel access(AuthStore authStore) {
+    static AuthModel access(AuthStore authStore) {
         var users = new TreeMap<String, SortedSet<String>>();
         for (var user : authStore.userNames()) {
             users.put(user, new TreeSet<>(Objects.requireNonNull(authStore.rolesOf(user))));

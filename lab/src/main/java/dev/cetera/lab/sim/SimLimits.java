@@ -44,10 +44,16 @@ record SimLimits(
     /// commit moves one page, and truncation takes several steps.
     static final ShrinkPolicy SHRINKING = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
 
-    private static final Path DATABASE = Host.DATA.resolve("member/snap/db");
     private static final int SMALL_PAGE = 1024;
 
     static SimLimits any(Random random) {
+        return any(random, 1);
+    }
+
+    /// Returns random limits.
+    ///
+    /// @param indexDivisor divides the sizes of memtables and merge steps, for a simulation with few changes
+    static SimLimits any(Random random, int indexDivisor) {
         var page = 1 + random.nextInt(40);
         var pageBytes = random.nextBoolean() ? 1 << 20 : 500;
         // Clients receive nothing while a member scans history that matches none of their watches. With small pages
@@ -71,19 +77,19 @@ record SimLimits(
                         WatchLimits.DEFAULTS.mostBytes(),
                         (2 + random.nextInt(10)) * EventQueue.SECOND),
                 random.nextInt(5) == 0 ? (100 + random.nextInt(300)) << 10 : 0,
-                anySizes(random),
+                anySizes(random, indexDivisor),
                 random.nextInt(3) == 0,
                 random.nextBoolean() ? RpcLimits.UNREAD_BYTES : 200 + random.nextInt(3_000),
                 random.nextInt(4) == 0 ? (500 + random.nextInt(3_000)) * EventQueue.MILLISECOND : 0);
     }
 
-    private static NodeLimits anySizes(Random random) {
+    private static NodeLimits anySizes(Random random, int indexDivisor) {
         var index = new IndexLimits(
                 3 + random.nextInt(6),
-                random.nextInt(4) == 0 ? 1 << 20 : 3_000 + random.nextInt(20_000),
+                random.nextInt(4) == 0 ? 1 << 20 : (3_000 + random.nextInt(10_000)) / indexDivisor,
                 64 << random.nextInt(5),
                 random.nextBoolean() ? 1 << 18 : 0,
-                20 + random.nextInt(200),
+                (10 + random.nextInt(random.nextBoolean() ? 20 : 200)) / indexDivisor,
                 1 + random.nextInt(4));
         var store = new StoreLimits(
                 index,
@@ -116,7 +122,7 @@ record SimLimits(
                     var tx = bolt.write()) {
                 tx.commit();
             }
-            disk.put(DATABASE, made.bytes(file));
+            disk.put(Host.BACKEND, made.bytes(file));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

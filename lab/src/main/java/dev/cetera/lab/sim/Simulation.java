@@ -28,7 +28,9 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -41,16 +43,24 @@ public final class Simulation {
     ///
     /// @param requests the number of acknowledged requests
     /// @param crashes the number of crashes survived
-    public record Report(int requests, int crashes) {}
+    /// @param indexEvents how often each event of the key index occurred
+    public record Report(int requests, int crashes, Map<String, Integer> indexEvents) {}
 
     private static final Path DATA = Path.of("/data");
     private static final int MAX_IN_FLIGHT = 8;
+    private static final int INDEX_DIVISOR = 10;
+    private static final int BIT_FLIPS_ONE_IN = 8;
+    private static final int INDEX_FAULT_ONE_IN = 4;
     private static final int MAX_TURNS_TO_START = 10_000;
 
     private final Random random;
     private final Requests requests;
     private final UnaryOperator<FakeDisk> sabotage;
     private final SimLimits simLimits;
+    private final Map<String, Integer> indexEvents = new TreeMap<>();
+    private final IndexChecks indexChecks =
+            new IndexChecks("the member", event -> indexEvents.merge(event, 1, Integer::sum));
+    private final IndexFaults indexFaults = new IndexFaults();
     private FakeDisk disk;
 
     /// The state after all acknowledged requests.
@@ -97,7 +107,7 @@ public final class Simulation {
         this.requests = new Requests(random);
         this.sabotage = sabotage;
         this.disk = sabotage.apply(new FakeDisk(random.nextLong()));
-        this.simLimits = SimLimits.any(new Random(~seed));
+        this.simLimits = SimLimits.any(new Random(~seed), INDEX_DIVISOR);
     }
 
     /// Runs one seed.
@@ -128,7 +138,11 @@ public final class Simulation {
         var member = restart();
         finish(member);
         member.close();
-        return new Report(acknowledged, crashes);
+        indexChecks.closed();
+        if (random.nextInt(BIT_FLIPS_ONE_IN) == 0) {
+            new BitFlips().tryDatabase("the member", disk, random, this::openCopy);
+        }
+        return new Report(acknowledged, crashes, indexEvents);
     }
 
     /// Runs the member from one start to a stop of any kind.
@@ -142,6 +156,7 @@ public final class Simulation {
             int steps = random.nextInt(400);
             for (int i = 0; i < steps; i++) {
                 step(member);
+                indexChecks.stepped(member.machine());
             }
             if (random.nextInt(4) == 0) {
                 finish(member);
@@ -156,7 +171,20 @@ public final class Simulation {
             }
             crashes++;
         }
-        disk = sabotage.apply(random.nextInt(3) == 0 ? disk.kill() : disk.crash());
+        boolean killed = random.nextInt(3) == 0;
+        disk = sabotage.apply(killed ? disk.kill() : disk.crash());
+        var damage = killed || random.nextInt(INDEX_FAULT_ONE_IN) != 0 ? null : indexFaults.inject(disk, random);
+        if (damage != null) {
+            indexEvents.merge(damage.name(), 1, Integer::sum);
+            indexChecks.expectDamage();
+        }
+    }
+
+    private Engine openCopy(FakeDisk copy) throws IOException {
+        var environment = NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, 0, _ -> {})
+                .withWalOptions(new WalOptions(6_000))
+                .withSizes(simLimits.sizes());
+        return Engine.open(copy, config(), _ -> {}, environment);
     }
 
     private Fault randomFault() {
@@ -174,7 +202,7 @@ public final class Simulation {
         lastChange = 0;
         long logged = logEnd();
         var member = Engine.open(
-                disk,
+                indexChecks.beforeStart(disk),
                 config(),
                 this::changed,
                 NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, random.nextLong(), broken -> {
@@ -184,6 +212,8 @@ public final class Simulation {
                         .withSizes(simLimits.sizes())
                         .withContinueSoon(() -> compactionDue = true)
                         .withPublished(() -> published = true));
+        indexChecks.started(member.machine());
+        indexFaults.remember(disk);
         long contained = member.machine().backend().consistentIndex();
         member.tick();
         for (int turns = 0; !published; turns++) {
@@ -415,6 +445,7 @@ public final class Simulation {
         member.machine().backend().commit();
         var fault = BackendInvariants.fault(member.machine().backend(), member.membership());
         check(fault.isEmpty(), fault.orElse(""));
+        IndexChecks.verify(member.machine());
     }
 
     private static void check(boolean holds, String complaint) {

@@ -59,6 +59,15 @@ class ClusterSimulationTest {
         assertThat(sum.of("checks", "calm calls")).isGreaterThan(SEEDS);
         assertThat(sum.of("checks", "undecided")).isLessThan(SEEDS / 4);
         assertThat(sum.of("rot", BitFlips.Outcome.REFUSED.name())).isPositive();
+        assertThat(sum.of("rot", BitFlips.Outcome.DETECTED.name())).isPositive();
+        for (var event : List.of(
+                "start with runs",
+                "flush in merge",
+                "full disk in flush",
+                "entries dropped",
+                "stop at a flipped bit")) {
+            assertThat(sum.of("index", event)).as(event).isPositive();
+        }
     }
 
     @Test

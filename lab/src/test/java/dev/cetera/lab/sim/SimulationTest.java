@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -23,11 +24,18 @@ class SimulationTest {
 
     @Test
     void everythingAcknowledgedSurvivesEveryCrash() {
-        int crashes = LongStream.of(Seeds.range(0, SEEDS))
+        var reports = LongStream.of(Seeds.range(0, SEEDS))
                 .parallel()
-                .mapToInt(seed -> Simulation.run(seed).crashes())
-                .sum();
-        assertThat(crashes).isGreaterThan(SEEDS);
+                .mapToObj(Simulation::run)
+                .toList();
+        assertThat(reports.stream().mapToInt(Simulation.Report::crashes).sum()).isGreaterThan(SEEDS);
+        var events = reports.stream()
+                .flatMap(report -> report.indexEvents().keySet().stream())
+                .distinct()
+                .toList();
+        assertThat(events)
+                .contains("flush in merge", "merge in merge", "crash in flush", "crash in merge", "entries dropped")
+                .containsAll(Stream.of(IndexFaults.Kind.values()).map(Enum::name).toList());
     }
 
     @Test

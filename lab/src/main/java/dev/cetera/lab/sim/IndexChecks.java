@@ -1,0 +1,202 @@
+package dev.cetera.lab.sim;
+
+import static dev.cetera.lab.sim.ReferenceLog.check;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.apply.StateMachine;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.index.IndexDirectory;
+import dev.cetera.index.IndexLimits;
+import dev.cetera.index.KeyIndex;
+import dev.cetera.mvcc.Scrub;
+import dev.cetera.mvcc.Store;
+import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordCheck;
+import dev.cetera.schema.Snapshot;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Checks the files of one member's key index, across restarts. Once a checkpoint is committed, only injected damage
+/// or a received database may cause a rebuild. Confined to the simulation thread.
+final class IndexChecks {
+    private static final IndexLimits UNCACHED = new IndexLimits(3, 1, 1, 0, 1, 1);
+    private static final long SCRUB_STEP_BYTES = 8 << 10;
+
+    /// The intact files that a checkpoint names.
+    ///
+    /// @param lacksEntries whether they have fewer entries than revisions, which proves that some were dropped
+    private record Runs(List<Path> files, long purgedRevision, boolean lacksEntries) {}
+
+    private final String name;
+    private final Consumer<String> events;
+    private IndexDisk observed = new IndexDisk(new FakeDisk(0), _ -> {});
+
+    /// Whether the backend must have a checkpoint.
+    private boolean checkpointed;
+
+    /// Whether damage was injected since the last successful start.
+    private boolean damaged;
+
+    /// The checkpoint that the last start found.
+    private ByteString startCheckpoint = ByteString.EMPTY;
+
+    /// Its files; null if there was none or they were damaged.
+    private @Nullable Runs startRuns;
+
+    private long compactedAtStart;
+    private boolean rebuilt;
+
+    IndexChecks(String name, Consumer<String> events) {
+        this.name = name;
+        this.events = events;
+    }
+
+    /// Returns the disk of the current incarnation.
+    IndexDisk disk() {
+        return observed;
+    }
+
+    /// Allows a rebuild because of an injected fault.
+    void expectDamage() {
+        damaged = true;
+        checkpointed = false;
+    }
+
+    /// Checks the files of a stopped member, and returns the disk on which it must start.
+    Disk beforeStart(FakeDisk disk) throws IOException {
+        noteInstallation();
+        var checkpoint = ByteString.EMPTY;
+        try (var file = disk.exists(Host.BACKEND) ? Snapshot.of(disk, Host.BACKEND) : null) {
+            checkpoint = file == null ? checkpoint : checkpoint(file);
+        } catch (CorruptionException _) {
+            // A crash interrupted the file's creation, or else the start fails.
+        }
+        check(!checkpointed || !checkpoint.isEmpty(), () -> name + " must rebuild its index: the checkpoint is lost");
+        var runs = runs(disk, checkpoint);
+        // A rebuild counts only once its checkpoint is committed.
+        boolean excused = damaged || (startRuns == null && checkpoint.equals(startCheckpoint));
+        check(
+                runs != null || checkpoint.isEmpty() || excused,
+                () -> name + " must rebuild its index: the checkpoint names a missing or damaged file");
+        startCheckpoint = checkpoint;
+        startRuns = runs;
+        observed = new IndexDisk(disk, events);
+        return observed;
+    }
+
+    /// Checks that a start has reused the files if they were intact, and has deleted all others.
+    void started(StateMachine machine) throws IOException {
+        var runs = observed.takeBackendReplaced() ? null : startRuns;
+        var open = observed.openFiles();
+        if (runs == null) {
+            checkpointed = false;
+            if (machine.store().view().revision() > 1) {
+                rebuilt = true;
+                events.accept("rebuild");
+            }
+        } else {
+            check(open.equals(runs.files), () -> name + " rebuilds its index, although " + runs.files + " are intact");
+            events.accept(open.isEmpty() ? "start without runs" : "start with runs");
+            if (runs.lacksEntries && !rebuilt) {
+                events.accept("entries dropped");
+            }
+        }
+        var stored = files(observed);
+        check(stored.equals(open), () -> name + " keeps the index files " + stored + ", and uses " + open);
+        damaged = false;
+        try (var file = machine.backend().snapshot()) {
+            compactedAtStart = file.compaction(MetaKey.FINISHED_COMPACTION);
+        }
+    }
+
+    /// Notes whether a member that has not failed has committed a checkpoint.
+    void stepped(StateMachine machine) {
+        noteInstallation();
+        if (!checkpointed) {
+            try (var file = machine.backend().snapshot()) {
+                checkpointed = !checkpoint(file).isEmpty();
+            }
+        }
+    }
+
+    private void noteInstallation() {
+        if (observed.takeBackendReplaced()) {
+            checkpointed = false;
+            rebuilt = true;
+            compactedAtStart = Long.MAX_VALUE;
+        }
+    }
+
+    /// Describes the files, handles or entries that an idle member's index should have released, or returns null.
+    @Nullable
+    String leak(FakeDisk disk, StateMachine machine) throws IOException {
+        try (var file = machine.backend().snapshot()) {
+            var runs = runs(disk, checkpoint(file));
+            if (runs == null) {
+                return name + " has no intact index checkpoint";
+            }
+            var stored = files(disk);
+            if (!stored.equals(runs.files)) {
+                return name + " keeps the index files " + stored + ", and its checkpoint names " + runs.files;
+            }
+            if (!observed.openFiles().equals(stored)) {
+                return name + " has the index files " + observed.openFiles() + " open, and needs " + stored;
+            }
+            long compacted = file.compaction(MetaKey.FINISHED_COMPACTION);
+            return compacted > compactedAtStart && runs.purgedRevision != compacted
+                    ? name + " keeps the obsolete entries of the compaction at " + compacted
+                    : null;
+        }
+    }
+
+    /// Checks that a member that was closed has closed its index files.
+    void closed() {
+        check(observed.openFiles().isEmpty(), () -> name + " leaves the index files " + observed.openFiles() + " open");
+    }
+
+    /// Verifies all checksums of a member, in both ways.
+    static void verify(StateMachine machine) throws IOException {
+        scrub(machine.store());
+        try (var file = machine.backend().snapshot()) {
+            new RecordCheck(file).finish();
+        }
+    }
+
+    static void scrub(Store store) throws IOException {
+        var scrub = new Scrub(store);
+        while (scrub.step(SCRUB_STEP_BYTES)) {}
+    }
+
+    /// Returns the files in the index directory, in order.
+    static List<Path> files(Disk disk) throws IOException {
+        return disk.exists(Host.INDEX)
+                ? disk.list(Host.INDEX).stream().sorted().map(Host.INDEX::resolve).toList()
+                : List.of();
+    }
+
+    /// Returns the index checkpoint of a backend, which is empty if it has none.
+    static ByteString checkpoint(Snapshot file) {
+        var annotation = file.annotation();
+        return annotation == null ? ByteString.EMPTY : annotation.checkpoint();
+    }
+
+    private static @Nullable Runs runs(FakeDisk disk, ByteString checkpoint) throws IOException {
+        var probe = new IndexDisk(disk, _ -> {});
+        var index = KeyIndex.inspect(new IndexDirectory(probe, Host.INDEX, UNCACHED), checkpoint);
+        if (index == null) {
+            return null;
+        }
+        try {
+            var maintenance = index.maintenance();
+            boolean lacksEntries = index.peek().storedEntries() < maintenance.flushedRevision() - 1;
+            return new Runs(probe.openFiles(), maintenance.purgedRevision(), lacksEntries);
+        } finally {
+            index.close();
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
+import dev.cetera.disk.DiskFullException;
+import dev.cetera.disk.LockKind;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.index.IndexMaintenance;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/// A disk wrapper that observes the key index during one incarnation of a member: its open files, its flushes and
+/// merges, and the faults that hit them. Confined to one thread at a time.
+final class IndexDisk implements Disk {
+    /// The methods of [IndexMaintenance] that create files.
+    private static final Set<String> WRITERS = Set.of("flush", "merge");
+
+    private final Disk disk;
+    private final Consumer<String> events;
+    private final List<IndexFile> open = new ArrayList<>();
+    private boolean backendReplaced;
+    private Runnable onNewFile = () -> {};
+    private int filesToSkip = -1;
+
+    IndexDisk(Disk disk, Consumer<String> events) {
+        this.disk = disk;
+        this.events = events;
+    }
+
+    /// Returns the path of each open handle, in order.
+    List<Path> openFiles() {
+        return open.stream().map(IndexFile::path).sorted().toList();
+    }
+
+    /// Runs an action once, just after an index file is created. Replaces the previous action.
+    ///
+    /// @param skipped the number of files that are created before that one
+    void onNewFile(int skipped, Runnable action) {
+        filesToSkip = skipped;
+        onNewFile = action;
+    }
+
+    /// Returns whether the member has begun to install a received database since the last call.
+    boolean takeBackendReplaced() {
+        boolean replaced = backendReplaced;
+        backendReplaced = false;
+        return replaced;
+    }
+
+    @Override
+    public DiskFile open(Path path, OpenMode mode) throws IOException {
+        var file = disk.open(path, mode);
+        if (!path.startsWith(Host.INDEX)) {
+            return file;
+        }
+        var writer = mode == OpenMode.CREATE_NEW ? writer() : "";
+        if (!writer.isEmpty()) {
+            boolean nested = open.stream().anyMatch(other -> other.writer.equals("merge") && !other.synced);
+            events.accept(nested ? writer + " in merge" : writer);
+            if (filesToSkip-- == 0) {
+                onNewFile.run();
+            }
+        }
+        var observed = new IndexFile(file, writer);
+        open.add(observed);
+        return observed;
+    }
+
+    private static String writer() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.filter(frame -> frame.getClassName().equals(IndexMaintenance.class.getName()))
+                        .map(StackWalker.StackFrame::getMethodName)
+                        .filter(WRITERS::contains)
+                        .findFirst()
+                        .orElse(""));
+    }
+
+    @Override
+    public List<String> list(Path directory) throws IOException {
+        return disk.list(directory);
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return disk.exists(path);
+    }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return disk.isDirectory(path);
+    }
+
+    @Override
+    public long size(Path path) throws IOException {
+        return disk.size(path);
+    }
+
+    @Override
+    public void createDirectories(Path directory) throws IOException {
+        disk.createDirectories(directory);
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        backendReplaced |= from.toString().endsWith(".snap.db") && to.equals(Host.BACKEND);
+        disk.rename(from, to);
+    }
+
+    @Override
+    public void delete(Path path) throws IOException {
+        disk.delete(path);
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+        disk.syncDirectory(directory);
+    }
+
+    @FunctionalInterface
+    private interface Write {
+        void run() throws IOException;
+    }
+
+    private final class IndexFile implements DiskFile {
+        private final DiskFile file;
+
+        /// One of [#WRITERS], or empty for an existing file.
+        private final String writer;
+
+        private boolean synced;
+
+        IndexFile(DiskFile file, String writer) {
+            this.file = file;
+            this.writer = writer;
+        }
+
+        private void observe(Write write) throws IOException {
+            try {
+                write.run();
+            } catch (SimulatedCrash crash) {
+                events.accept("crash in " + writer);
+                throw crash;
+            } catch (IOException failed) {
+                events.accept((failed instanceof DiskFullException ? "full disk in " : "error in ") + writer);
+                throw failed;
+            }
+        }
+
+        @Override
+        public Path path() {
+            return file.path();
+        }
+
+        @Override
+        public long size() throws IOException {
+            return file.size();
+        }
+
+        @Override
+        public int read(ByteBuffer dst, long position) throws IOException {
+            return file.read(dst, position);
+        }
+
+        @Override
+        public void write(ByteBuffer src, long position) throws IOException {
+            observe(() -> file.write(src, position));
+        }
+
+        @Override
+        public void truncate(long size) throws IOException {
+            file.truncate(size);
+        }
+
+        @Override
+        public void allocate(long size) throws IOException {
+            file.allocate(size);
+        }
+
+        @Override
+        public void sync() throws IOException {
+            observe(file::sync);
+            synced = true;
+        }
+
+        @Override
+        public boolean tryLock(LockKind kind) throws IOException {
+            return file.tryLock(kind);
+        }
+
+        @Override
+        public MemorySegment map(long length, Arena arena) throws IOException {
+            return file.map(length, arena);
+        }
+
+        @Override
+        public void close() throws IOException {
+            open.remove(this);
+            file.close();
+        }
+    }
+}
