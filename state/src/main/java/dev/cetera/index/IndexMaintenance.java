@@ -137,8 +137,8 @@ public final class IndexMaintenance {
         return worked;
     }
 
-    /// Writes the frozen memtables whose records are committed to one run.
-    private boolean flush() throws IOException {
+    /// Writes the frozen memtables whose records are committed to one run, which the next commit names.
+    boolean flush() throws IOException {
         long committed = backend == null ? Long.MAX_VALUE : backend.committedRevision();
         var roots = new ArrayList<MemTable.Root>();
         var flushedSums = new ArrayList<RecordSums>();

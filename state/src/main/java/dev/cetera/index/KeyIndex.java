@@ -15,6 +15,9 @@ public final class KeyIndex {
     /// A memtable also counts this fraction of its records' size, because a restart reads them again.
     private static final int RECORD_BYTES_DIVISOR = 8;
 
+    /// A memtable below this fraction of its limit is not worth a file.
+    private static final int SMALL_DIVISOR = 16;
+
     /// Runs are verified completely at startup, newest first, up to this total size.
     private static final long VERIFIED_BYTES = 16 << 20;
 
@@ -148,6 +151,15 @@ public final class KeyIndex {
         }
         var current = frozen;
         return current.isEmpty() ? runs.revision() : current.getFirst().root().maxRevision();
+    }
+
+    /// Writes the memtables whose records are committed, unless they are so small that a start adds them in no time.
+    /// The maintenance must have stopped.
+    public void flushForClose() throws IOException {
+        if (activeBytes() > limits.memTableBytes() / SMALL_DIVISOR) {
+            freeze();
+        }
+        var _ = maintenance.flush();
     }
 
     private long activeBytes() {

@@ -1,6 +1,7 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.disk.DiskFullException;
 import dev.cetera.index.IndexDirectory;
 import dev.cetera.index.IndexMaintenance;
 import dev.cetera.index.KeyIndex;
@@ -213,6 +214,18 @@ public final class Store implements Closeable {
             old.discard();
         }
         return index.maintenance().step();
+    }
+
+    /// Commits the backend and writes the recent entries of the index, which shortens the next start. The applier and
+    /// the maintenance must have stopped.
+    public void commitForClose() throws IOException {
+        backend.commit();
+        try {
+            index.flushForClose();
+            backend.commit();
+        } catch (DiskFullException _) {
+            // The next start adds these entries from the backend.
+        }
     }
 
     /// Closes the files of the index without writing. The applier and the maintenance must have stopped.

@@ -41,6 +41,14 @@ class IndexFilesTest {
     }
 
     @Test
+    void aCleanStopLeavesNothingToRedo() throws IOException {
+        fixture.compact();
+        fixture.put(501, 510).store.commitForClose();
+        var restarted = new IndexFixture(fixture.disk.crash());
+        assertThat(restarted.store.index().maintenance().flushedRevision()).isEqualTo(510);
+    }
+
+    @Test
     void aMissingFileCausesARebuild() throws IOException {
         fixture.disk.delete(fixture.indexFiles().getFirst());
         assertRebuilt(new IndexFixture(fixture.disk.kill()), 500);

@@ -790,7 +790,7 @@ public final class Engine implements RaftReceiver {
 
     private void commitOnClose() throws IOException {
         try {
-            machine.backend().commit();
+            machine.store().commitForClose();
         } catch (DiskFullException full) {
             Committer.tellWhatIsLacking(machine.backend());
             throw full;
