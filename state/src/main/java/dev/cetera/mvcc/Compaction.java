@@ -12,7 +12,9 @@ import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +32,12 @@ import org.jspecify.annotations.Nullable;
 /// resumes after a crash. The other is the index up to that revision, because a restart could not redo entries whose
 /// records are gone.
 public final class Compaction {
-    /// What rewriting the leaf of a removed record costs, beyond that record.
-    private static final long LEAF_BYTES = 4096;
+    /// What each rewritten leaf adds to the size of a batch. By default a batch thus has about a thousand scattered
+    /// pages, whose sync delays the WAL's only briefly.
+    private static final long LEAF_BYTES = 16 << 10;
+
+    /// The number of consecutive revisions that are assumed to share a leaf.
+    private static final int RECORDS_PER_LEAF = 8;
 
     private final Store store;
     private final Backend backend;
@@ -125,6 +131,7 @@ public final class Compaction {
     /// The result of scanning some records.
     private static final class Batch {
         final TreeSet<byte[]> removed = new TreeSet<>(Arrays::compareUnsigned);
+        final Set<Revision> leaves = new HashSet<>();
         RecordSums sums = RecordSums.EMPTY;
         long bytes;
         boolean isLast;
@@ -142,7 +149,9 @@ public final class Compaction {
                     : Revision.putKey(version.main(), version.sub());
             if (records.seek(key) && Arrays.equals(records.key(), key) && removed.add(key)) {
                 sums = sums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
-                bytes += LEAF_BYTES + version.bytes();
+                long main = version.sub() == 0 ? version.main() - version.main() % RECORDS_PER_LEAF : version.main();
+                var leaf = new Revision(main, version.sub() / RECORDS_PER_LEAF);
+                bytes += version.bytes() + (leaves.add(leaf) ? LEAF_BYTES : 0);
             }
         }
     }
