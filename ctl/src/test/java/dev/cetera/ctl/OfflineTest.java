@@ -189,7 +189,8 @@ class OfflineTest {
     void aMigrationOverExistingRevisionsIsIndexedAnew() throws IOException {
         var database = indexedDatabase("m");
         log("m", set("/a", "1"), set("/b", "2"), set("/c", "3"), set("/late", "4"));
-        assertThat(CommandResult.line("migrate", "--data-dir", path("m")).code()).isZero();
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m")).code())
+                .isZero();
         try (var backend = Backend.open(Disk.real(), database);
                 var store = Store.restore(backend).store()) {
             assertThat(store.indexed()).isEqualTo(3);

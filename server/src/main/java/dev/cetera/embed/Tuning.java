@@ -41,7 +41,8 @@ record Tuning(Settings settings) {
             tuned = tuned.withLogLimits(tuned.logLimits().withCatchUpEntries(entries));
         }
         var limits = tuned.sizes();
-        return tuned.withSizes(limits.withState(limits.state().withStore(store(limits.state().store()))));
+        return tuned.withSizes(
+                limits.withState(limits.state().withStore(store(limits.state().store()))));
     }
 
     private StoreLimits store(StoreLimits defaults) {

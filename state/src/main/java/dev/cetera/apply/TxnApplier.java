@@ -347,9 +347,7 @@ final class TxnApplier {
             });
         }
         var deleted = txn.deleteRange(key, end);
-        return response.setDeleted(deleted)
-                .setHeader(header(txn.revision()))
-                .build();
+        return response.setDeleted(deleted).setHeader(header(txn.revision())).build();
     }
 
     // Messages

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// commit of the backend names the files that describe it. Immutable.
 ///
 /// ```
-/// version u8 | revision u64 | purged revision u64 | irregular revision u64 | obsolete u64 | (number u64 | checksum u32)*
+/// version u8 | revision u64 | purged u64 | irregular u64 | obsolete u64 | (number u64 | checksum u32)*
 /// ```
 ///
 /// @param revision the runs hold all entries up to this main revision, and no later ones; -1 if they hold none

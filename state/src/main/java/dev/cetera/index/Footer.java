@@ -39,7 +39,13 @@ record Footer(long entries, BlockPointer root) {
         return new Footer(
                 in.getLong(),
                 new BlockPointer(
-                        in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+                        in.getLong(),
+                        in.getInt(),
+                        in.getInt(),
+                        in.getLong(),
+                        in.getLong(),
+                        in.getLong(),
+                        in.getLong()));
     }
 
     private static int checksum(byte[] encoded) {

@@ -153,8 +153,11 @@ public final class IndexMaintenance {
         }
         try (var output = directory.create()) {
             var _ = new Merge(roots, output, runs.purgedRevision()).step(Long.MAX_VALUE);
-            replace(List.of(), output.finish(), roots.getFirst().maxRevision(), sums -> flushedSums.stream()
-                    .reduce(sums, RecordSums::minus));
+            replace(
+                    List.of(),
+                    output.finish(),
+                    roots.getFirst().maxRevision(),
+                    sums -> flushedSums.stream().reduce(sums, RecordSums::minus));
         }
         return true;
     }
@@ -176,7 +179,9 @@ public final class IndexMaintenance {
     /// entry is written about log n times.
     private void startMerge() throws IOException {
         var all = runs.runs();
-        var idle = jobs.isEmpty() ? all : all.subList(0, all.indexOf(jobs.element().inputs.getFirst()));
+        var idle = jobs.isEmpty()
+                ? all
+                : all.subList(0, all.indexOf(jobs.element().inputs.getFirst()));
         int count = 0;
         long newer = 0;
         for (int i = 0; i < idle.size() && newer + idle.get(i).footer().entries() <= mergeLimit; i++) {
@@ -199,7 +204,8 @@ public final class IndexMaintenance {
     private void finish(Job job) throws IOException {
         var merged = job.output.finish();
         jobs.pop().output.close();
-        long dropped = entries(job.inputs) - (merged == null ? 0 : merged.footer().entries());
+        long dropped =
+                entries(job.inputs) - (merged == null ? 0 : merged.footer().entries());
         boolean includesOldest = job.inputs.contains(runs.runs().getLast());
         obsolete = Math.max(0, obsolete - (includesOldest ? job.obsolete : dropped));
         replace(job.inputs, merged, runs.revision(), sums -> sums);

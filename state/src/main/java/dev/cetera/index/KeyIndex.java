@@ -176,7 +176,8 @@ public final class KeyIndex {
         layersChanged();
     }
 
-    /// Switches to the latest runs, and drops the memtables that they contain. The previous runs are released only after
+    /// Switches to the latest runs, and drops the memtables that they contain. The previous runs are released only
+    /// after
     /// `publish` has run, so that readers always find a snapshot that they can retain.
     ///
     /// @return whether anything changed

@@ -63,7 +63,8 @@ final class MergingCursor extends EntryCursor {
 
     private static boolean precedes(EntryCursor one, EntryCursor other) {
         return other.isValid()
-                ? one.isBefore(other.key(), other.version().main(), other.version().sub())
+                ? one.isBefore(
+                        other.key(), other.version().main(), other.version().sub())
                 : one.isValid();
     }
 

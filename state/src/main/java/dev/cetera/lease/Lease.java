@@ -1,6 +1,5 @@
 package dev.cetera.lease;
 
-
 /// One lease. Guarded by the lock of the [Lessor] it belongs to.
 final class Lease {
     /// The deadline of every lease on a member that is not the primary.

@@ -321,7 +321,8 @@ public final class Lessor {
 
     private synchronized List<Long> endAt(long nowNanos, int limit, ToLongFunction<Lease> size) {
         var expired = leaseExpiryHeap.expired(nowNanos, limit);
-        long keys = expired.stream().filter(lease -> lease.ended).mapToLong(size).sum();
+        long keys =
+                expired.stream().filter(lease -> lease.ended).mapToLong(size).sum();
         var ended = new ArrayList<Lease>();
         for (var lease : expired) {
             if (!lease.ended && keys <= MAX_REVOKING_KEYS) {

@@ -116,7 +116,8 @@ final class IndexLoader {
             }
             add(revision, Revision.isTombstone(key), KeyValue.of(cursor.value()));
             if (++records % RECORDS_PER_LOG_LINE == 0) {
-                log.accept("indexed " + records + " records, up to revision " + revision.main() + " of " + fileRevision);
+                log.accept(
+                        "indexed " + records + " records, up to revision " + revision.main() + " of " + fileRevision);
             }
         }
         endRevision();
@@ -124,8 +125,8 @@ final class IndexLoader {
 
     private void add(Revision revision, boolean tombstone, KeyValue record) throws IOException {
         if (!record.isSound()) {
-            throw file.corrupt("invalid key-value record in bucket key at key revision " + revision.main() + "_"
-                    + revision.sub());
+            throw file.corrupt(
+                    "invalid key-value record in bucket key at key revision " + revision.main() + "_" + revision.sub());
         }
         long main = revision.main();
         var key = IndexKeys.of(record.key());

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// count and total size are computed up front, by walking the index or, if the key-values are filtered or trimmed, the
 /// key-values themselves.
 ///
-/// From then until it is closed, the cursor holds a backend snapshot and the index files. Neither a compaction nor a replacement of the
-/// file can affect it between chunks, and the file cannot reuse pages in the meantime.
+/// From then until it is closed, the cursor holds a backend snapshot and the index files. Neither a compaction nor a
+/// replacement of the file can affect it between chunks, and the file cannot reuse pages in the meantime.
 ///
 /// Thread-safe: any thread may close the cursor, without waiting for a read in progress. Chunks are read sequentially,
 /// on any thread.

@@ -53,7 +53,8 @@ public final class Store implements Closeable {
     private volatile boolean closed;
 
     @SuppressWarnings("this-escape") // the view only stores the reference
-    private Store(Backend backend, StoreLimits limits, IndexDirectory directory, Consumer<String> log, LoadedIndex loaded) {
+    private Store(
+            Backend backend, StoreLimits limits, IndexDirectory directory, Consumer<String> log, LoadedIndex loaded) {
         this.backend = backend;
         this.limits = limits;
         this.directory = directory;
@@ -106,8 +107,8 @@ public final class Store implements Closeable {
 
     /// Like [#compact(long)], optionally computing a hash.
     ///
-    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it finishes, provided that the
-    ///     backend is within [StoreLimits#hashedBytes]
+    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it finishes, provided that
+    ///     the backend is within [StoreLimits#hashedBytes]
     public Outcome<Compaction> compact(long revision, boolean hashed) {
         if (revision <= view.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A point-in-time view of the store. Immutable, and free to take or drop. It does not block compaction: reads of data
-/// compacted after the view was taken eventually fail with [Refusal#COMPACTED], and so do all reads once the index has closed
-/// its files. [Store#read] prevents the latter, and retries after the former.
+/// compacted after the view was taken eventually fail with [Refusal#COMPACTED], and so do all reads once the index has
+/// closed its files. [Store#read] prevents the latter, and retries after the former.
 ///
 /// Reads are complete and atomic for the following reasons. The index, the tail and both revisions are published
 /// together, after the transaction has ended. A key-value leaves the tail of later views only once it is committed, and

@@ -115,7 +115,8 @@ class StateMachineTest {
     private List<Long> leasesOf(String key) {
         var leases = machine.state.leases();
         return leases.list().stream()
-                .filter(id -> leases.keys(id).stream().anyMatch(each -> key.equals(new String(each, StandardCharsets.UTF_8))))
+                .filter(id ->
+                        leases.keys(id).stream().anyMatch(each -> key.equals(new String(each, StandardCharsets.UTF_8))))
                 .toList();
     }
 

@@ -48,10 +48,12 @@ class GoldenBackendTest {
             assertThat(backend.consistentIndex()).isEqualTo(39);
             assertThat(keys(store)).containsExactly("bin", "dir/b", "fill1", "fill2", "foo", "lk", "t2");
             assertThat(restored.unfinished()).isNull();
-            var leased = (Outcome.Done<RangeResult>) store.range(RangeQuery.one("lk".getBytes(StandardCharsets.US_ASCII)));
+            var leased =
+                    (Outcome.Done<RangeResult>) store.range(RangeQuery.one("lk".getBytes(StandardCharsets.US_ASCII)));
             var kv = leased.value().kvs().getFirst();
             assertThat(new Attachments(store).size().keys()).isOne();
-            assertThat(new Attachments(store).keys(kv.lease(), -1, new byte[0], 2)).containsExactly(kv.key());
+            assertThat(new Attachments(store).keys(kv.lease(), -1, new byte[0], 2))
+                    .containsExactly(kv.key());
         }
     }
 

@@ -103,8 +103,12 @@ class IndexFilesTest {
                 var tx = bolt.write()) {
             // The tombstone between the two puts is gone, and the first put should be.
             var records = tx.createBucket(Bucket.KEY.bytes());
-            records.put(Revision.putKey(2, 0), KeyValue.put(key(0), 2, 2, 1, value(0), 0).encoded());
-            records.put(Revision.putKey(4, 0), KeyValue.put(key(0), 4, 4, 1, value(0), 0).encoded());
+            records.put(
+                    Revision.putKey(2, 0),
+                    KeyValue.put(key(0), 2, 2, 1, value(0), 0).encoded());
+            records.put(
+                    Revision.putKey(4, 0),
+                    KeyValue.put(key(0), 4, 4, 1, value(0), 0).encoded());
             tx.createBucket(Bucket.META.bytes()).put(MetaKey.FINISHED_COMPACTION.bytes(), Revision.putKey(5, 0));
             tx.commit();
         }
@@ -150,7 +154,10 @@ class IndexFilesTest {
     @Test
     void anUnreadableFileCausesARebuild() throws IOException {
         var disk = fixture.disk.kill();
-        disk.failReads(fixture.disk.files().keySet().stream().filter(file -> file.startsWith(IndexFixture.INDEX)).toList().getLast()::equals);
+        disk.failReads(fixture.disk.files().keySet().stream()
+                .filter(file -> file.startsWith(IndexFixture.INDEX))
+                .toList()
+                .getLast()::equals);
         assertRebuilt(new IndexFixture(disk), 500);
     }
 

@@ -35,7 +35,8 @@ final class IndexFixture {
         disk.createDirectories(Path.of("/data"));
         disk.syncDirectory(Path.of("/"));
         backend = Backend.open(disk, DB);
-        store = Store.restore(backend, LIMITS, new IndexSettings(INDEX, log::add)).store();
+        store = Store.restore(backend, LIMITS, new IndexSettings(INDEX, log::add))
+                .store();
     }
 
     static byte[] key(int number) {

@@ -231,7 +231,9 @@ class StoreModelTest {
             }
             log.clear();
             var restored = restore();
-            assertThat(deleted || log.isEmpty()).as("no crash causes a rebuild: %s", log).isTrue();
+            assertThat(deleted || log.isEmpty())
+                    .as("no crash causes a rebuild: %s", log)
+                    .isTrue();
             backend.commit();
             store = restored.store();
             compactions.clear();
@@ -433,10 +435,8 @@ class StoreModelTest {
             var key = key();
             var end = end();
             var expected = from < referenceStore.compactRevision ? from : referenceStore.firstChange(key, end, from);
-            assertThat(store.firstChange(key, end, from, Integer.MAX_VALUE))
-                    .isEqualTo(expected);
-            assertThat(store.firstChange(key, end, from, random.nextInt(4)))
-                    .isIn(from, expected);
+            assertThat(store.firstChange(key, end, from, Integer.MAX_VALUE)).isEqualTo(expected);
+            assertThat(store.firstChange(key, end, from, random.nextInt(4))).isIn(from, expected);
         }
 
         private static List<Changes> lastOfEachKeyAt(long revision, List<Changes> changes) {

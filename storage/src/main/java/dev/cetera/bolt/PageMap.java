@@ -220,7 +220,9 @@ final class PageMap {
         for (int page = (int) run.first(); page < run.first() + run.pages(); page++) {
             var bits = changed.computeIfAbsent(
                     page / span,
-                    leaf -> leaf < leaves.size() ? (BitSet) leaves.get(leaf).bits.clone() : new BitSet());
+                    leaf -> leaf < leaves.size()
+                            ? (BitSet) leaves.get(leaf).bits.clone()
+                            : new BitSet());
             if (bits.get(page % span) == used) {
                 // Only a damaged tree refers to a free page. Freeing it again would allocate it twice.
                 throw base.corrupt(-1, "page " + page + (used ? ": multiple references" : ": already freed"));

@@ -96,8 +96,8 @@ public final class WriteTx implements Tx, AutoCloseable {
     }
 
     /// Stores a few bytes atomically with this commit, outside all buckets. They describe this commit alone: a later
-    /// commit that changes data, by this class or by bbolt, drops them unless it sets them again, and so does a copy
-    /// made by [ReadTx#readCopy].
+    /// commit that changes data, by this class or by bbolt, drops them unless it sets them again, and so does a
+    /// copy made by [ReadTx#readCopy].
     public void annotate(ByteBuffer bytes) {
         if (bytes.remaining() > MAX_ANNOTATION_BYTES) {
             throw new IllegalArgumentException("annotation too large");

@@ -23,7 +23,8 @@ class PageMapTest {
     private static final byte[] BUCKET = {'b'};
     private static final int PAGE = 1024;
     private static final int PAGES_PER_LEAF = (PAGE - Page.HEADER) * Byte.SIZE;
-    private static final BoltOptions OPTIONS = BoltOptions.DEFAULTS.withPageSize(PAGE).withPageMapFrom(0);
+    private static final BoltOptions OPTIONS =
+            BoltOptions.DEFAULTS.withPageSize(PAGE).withPageMapFrom(0);
 
     /// The number of rows of about one page each that need three leaves.
     private static final int MANY_ROWS = 2 * PAGES_PER_LEAF + 1_000;
@@ -90,7 +91,8 @@ class PageMapTest {
         }
         assertThat(meta(file).freelist()).isEqualTo(Meta.NO_FREELIST);
         try (var bolt = Bolt.open(diskWith(file), FILE, OPTIONS)) {
-            assertThat(bolt.listedPages()).isEqualTo(unreachable.stream().asLongStream().toArray());
+            assertThat(bolt.listedPages())
+                    .isEqualTo(unreachable.stream().asLongStream().toArray());
         }
     }
 

@@ -128,8 +128,8 @@ public record Migration(Backend backend, long upTo) {
 
     /// Commits all keys atomically with the consistent index, so that the entries up to `upTo` are not applied again.
     ///
-    /// The keys may precede or replace existing records, which neither the key index nor the records' checksum allows
-    /// for. Both are dropped, after a last verification, and the next start rebuilds them.
+    /// The keys may precede or replace existing records, which neither the key index nor the records' checksum
+    /// allows for. Both are dropped, after a last verification, and the next start rebuilds them.
     private void commit() throws IOException {
         try (var file = backend.snapshot()) {
             RecordCheck.verify(file);

@@ -356,7 +356,8 @@ final class Host implements SimChannel.Target {
             tryEmptyDisk();
         }
         tokenProvider = newTokenProvider();
-        var nodeEnvironment = nodeEnvironment(environment.link(this), environment.peers(this), tokenProvider, this::failed)
+        var nodeEnvironment = nodeEnvironment(
+                        environment.link(this), environment.peers(this), tokenProvider, this::failed)
                 .withReading(task -> soon(incarnation, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
                 .withContinueSoon(() -> soon(
                         incarnation,

@@ -175,7 +175,10 @@ final class IndexChecks {
     /// Returns the files in the index directory, in order.
     static List<Path> files(Disk disk) throws IOException {
         return disk.exists(Host.INDEX)
-                ? disk.list(Host.INDEX).stream().sorted().map(Host.INDEX::resolve).toList()
+                ? disk.list(Host.INDEX).stream()
+                        .sorted()
+                        .map(Host.INDEX::resolve)
+                        .toList()
                 : List.of();
     }
 

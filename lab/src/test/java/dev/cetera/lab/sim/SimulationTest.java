@@ -35,7 +35,8 @@ class SimulationTest {
                 .toList();
         assertThat(events)
                 .contains("flush in merge", "merge in merge", "crash in flush", "crash in merge", "entries dropped")
-                .containsAll(Stream.of(IndexFaults.Kind.values()).map(Enum::name).toList());
+                .containsAll(
+                        Stream.of(IndexFaults.Kind.values()).map(Enum::name).toList());
     }
 
     @Test

@@ -64,7 +64,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// The committer's outputs to the rest of the member. No method blocks.
     public interface Effects {
-        /// Reports that a commit, a compaction or an index flush has finished, so the corresponding memory can be freed.
+        /// Reports that a commit, a compaction or an index flush has finished, so the corresponding memory can be
+        /// freed.
         void committed();
 
         /// Reports that a snapshot is on disk. The WAL does not record it yet.

@@ -317,7 +317,8 @@ final class KeyRequests {
     /// Proposes a request unless it deletes too many keys. An entry whose deletes do not fit in memory would crash
     /// every member, and again on each restart.
     ///
-    /// @param deleted an upper bound on the number of keys that the request deletes, where long keys count as several
+    /// @param deleted an upper bound on the number of keys that the request deletes, where long keys count as
+    ///     several
     private <T extends Message> void propose(
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
@@ -359,7 +360,9 @@ final class KeyRequests {
 
     private long deletedBy(DeleteRangeRequest request) throws IOException {
         var end = request.getRangeEnd();
-        return end.isEmpty() ? 1 : store.size(request.getKey().toByteArray(), end.toByteArray()).deletionCost();
+        return end.isEmpty()
+                ? 1
+                : store.size(request.getKey().toByteArray(), end.toByteArray()).deletionCost();
     }
 
     /// Sets an explicit zero value on each comparison that has no value for its target. JSON omits zeros, and a

@@ -165,7 +165,8 @@ class MemoryLimitTest {
         start(LIMIT, LIMIT, LIMIT);
         var refusals = new ArrayList<Refusal>();
         for (var member : cluster.all.values()) {
-            IntStream.range(0, 200).forEach(i -> refusals.addAll(member.propose(addRole(member.name + key(i))).refusals));
+            IntStream.range(0, 200)
+                    .forEach(i -> refusals.addAll(member.propose(addRole(member.name + key(i))).refusals));
         }
         cluster.settle();
         assertThat(refusals).containsOnly(Refusal.TOO_MANY_REQUESTS);

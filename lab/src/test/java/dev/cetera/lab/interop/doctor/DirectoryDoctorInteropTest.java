@@ -237,7 +237,9 @@ class DirectoryDoctorInteropTest {
 
         // A power loss leaves the last sectors of a write unwritten.
         overwrite(segment, (offsetOf("LATE", segment) - 1024) / 512 * 512L, new byte[4096]);
-        assertThat(onDirectories("", member).findings()).extracting(Finding::check).containsExactly("no-checksums");
+        assertThat(onDirectories("", member).findings())
+                .extracting(Finding::check)
+                .containsExactly("no-checksums");
 
         overwrite(segment, offsetOf("EARLY", segment), "WRONG".getBytes(ISO_8859_1));
         var report = onDirectories("", member);
