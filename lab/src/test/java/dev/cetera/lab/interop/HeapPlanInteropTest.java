@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleDeleteRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -52,15 +57,19 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Fills the budgets of a member with the smallest planned heap, and keeps each full while it fills the next.
 ///
-/// It fills the state, watchers, streams, buffered responses, chunks, events, requests and connections, and with them
-/// the pool. Its writes also cycle the event ring and the recent log. It does not fill the budgets that need a second
-/// member or a stalled disk, nor those for the peer port, gateway responses, deletes, tokens and the v2 history.
+/// It fills the state (with the key index and roles), watchers, streams, buffered responses, chunks, events, requests
+/// and connections, and with them the pool. Its writes also cycle the event ring and the recent log. It does not
+/// fill the budgets that need a second member or a stalled disk, nor those for the peer port, gateway responses,
+/// deletes, tokens and the v2 history.
 @Tag("interop")
 class HeapPlanInteropTest {
     private static final long MIB = 1 << 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
     private static final int LARGE_KEYS = 60;
     private static final int TXN_OPS = 1000;
+
+    /// The memtables and the cache of the key index.
+    private static final long INDEX_BYTES = 28 * MIB;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -95,12 +104,8 @@ class HeapPlanInteropTest {
     @Test
     void aMemberSurvivesWithItsBudgetsFullAtOnce() throws Exception {
         putLarge(0);
-        // The rest of the state budget is left for the revisions of the large values.
-        while (scrape().used("state") < 63 * MIB) {
-            for (int i = 0; i < 5; i++) {
-                assertThat(putShortKeys().getCode()).isEqualTo(Status.Code.OK);
-            }
-        }
+        fillIndex();
+        fillRoles();
         var unread = connect();
         for (int i = 0; i < LARGE_KEYS; i++) {
             watch(unread, 1, List.of(largeKey(i)));
@@ -112,9 +117,7 @@ class HeapPlanInteropTest {
         for (int i = 0; i < LARGE_KEYS; i++) {
             putLarge(i);
         }
-        cluster.eventually(
-                "keys are refused",
-                () -> Refusal.NO_MEMORY.text().equals(putShortKeys().getDescription()));
+        cluster.eventually("keys are still accepted", () -> addKeys().isOk());
         fillRequests();
         fillConnections();
 
@@ -140,16 +143,57 @@ class HeapPlanInteropTest {
         cluster.eventually("the pool is returned", () -> scrape().value("cetera_memory_pool_used_bytes") == 0);
         var kv = evidence.closing(new RawConnection(member)).kv(Cluster.PATIENCE);
         var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(shortKey(0))
-                .setRangeEnd(shortKey(50_000))
+                .setKey(longKey(0))
+                .setRangeEnd(longKey(5000))
                 .build());
         var _ = kv.compact(CompactionRequest.newBuilder()
                 .setRevision(deleted.getHeader().getRevision())
                 .build());
-        cluster.eventually("keys are accepted again", () -> putShortKeys().isOk());
-        assertThat(countKeys()).isEqualTo(keys - 50_000);
+        assertThat(countKeys()).isEqualTo(keys - 5000);
+        var _ = auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("role0").build());
+        assertThat(addRole("again").getCode()).isEqualTo(Status.Code.OK);
         assertThat(kv.range(largeRange()).getKvs(0).getValue()).isEqualTo(VALUE);
         assertThat(member.logFrom(0)).doesNotContain("OutOfMemoryError");
+    }
+
+    /// Adds keys until the index has its largest share of the state, and overwrites them to fill its cache.
+    private void fillIndex() throws IOException, InterruptedException {
+        while (scrape().used("state") < INDEX_BYTES) {
+            assertThat(keys).isLessThan(100_000);
+            cluster.eventually("keys are added", () -> addKeys().isOk());
+        }
+        for (int i = 0; i < keys; i += TXN_OPS) {
+            int first = i;
+            cluster.eventually("keys are overwritten", () -> putKeys(first).isOk());
+        }
+    }
+
+    private void fillRoles() {
+        var status = Status.OK;
+        for (int i = 0; status.isOk(); i++) {
+            assertThat(i).as("roles").isLessThan(128);
+            status = addRole("role" + i);
+        }
+        assertThat(status.getDescription()).isEqualTo(Refusal.NO_MEMORY.text());
+    }
+
+    /// Adds a role that counts as half a megabyte.
+    private Status addRole(String name) {
+        var permission = Permission.newBuilder().setKey(ByteString.copyFromUtf8("p".repeat(250_000)));
+        try {
+            var _ = auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+            var _ = auth().roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
+                    .setName(name)
+                    .setPerm(permission)
+                    .build());
+            return Status.OK;
+        } catch (StatusRuntimeException refused) {
+            return refused.getStatus();
+        }
+    }
+
+    private AuthGrpc.AuthBlockingStub auth() {
+        return AuthGrpc.newBlockingStub(cluster.direct(member).channel()).withDeadlineAfter(Cluster.PATIENCE);
     }
 
     private void fillWatchers() throws InterruptedException {
@@ -226,8 +270,8 @@ class HeapPlanInteropTest {
         return ByteString.copyFromUtf8("large/" + i);
     }
 
-    private static ByteString shortKey(int i) {
-        return ByteString.copyFromUtf8("short/" + (10_000_000 + i));
+    private static ByteString longKey(int i) {
+        return ByteString.copyFromUtf8("long/" + (10_000_000 + i) + "k".repeat(1000));
     }
 
     /// A range with an end, which the member streams in chunks.
@@ -244,15 +288,19 @@ class HeapPlanInteropTest {
         cluster.eventually("a large value is written", () -> write(txn).isOk());
     }
 
-    private Status putShortKeys() {
+    private Status addKeys() {
+        var status = putKeys(keys);
+        keys += status.isOk() ? TXN_OPS : 0;
+        return status;
+    }
+
+    private Status putKeys(int first) {
         var txn = TxnRequest.newBuilder();
         for (int i = 0; i < TXN_OPS; i++) {
             txn.addSuccess(
-                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(shortKey(keys + i))));
+                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(longKey(first + i))));
         }
-        var status = write(txn);
-        keys += status.isOk() ? TXN_OPS : 0;
-        return status;
+        return write(txn);
     }
 
     private Status write(TxnRequest.Builder txn) {
@@ -266,8 +314,8 @@ class HeapPlanInteropTest {
 
     private long countKeys() {
         var count = RangeRequest.newBuilder()
-                .setKey(shortKey(0))
-                .setRangeEnd(shortKey(keys))
+                .setKey(longKey(0))
+                .setRangeEnd(longKey(keys))
                 .setCountOnly(true);
         return cluster.direct(member).kv(Cluster.PATIENCE).range(count.build()).getCount();
     }

@@ -6,8 +6,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -57,14 +58,22 @@ class OverloadInteropTest {
     }
 
     private static Status put(RawConnection connection, ByteString key, ByteString value) {
+        return put(connection, key, value, 0);
+    }
+
+    private static Status put(RawConnection connection, ByteString key, ByteString value, long lease) {
         try {
-            var _ = connection
-                    .kv(Cluster.PATIENCE)
-                    .put(PutRequest.newBuilder().setKey(key).setValue(value).build());
+            var request = PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease);
+            var _ = connection.kv(Cluster.PATIENCE).put(request.build());
             return Status.OK;
         } catch (StatusRuntimeException refused) {
             return refused.getStatus();
         }
+    }
+
+    private static long grant(RawConnection connection) {
+        var request = LeaseGrantRequest.newBuilder().setTTL(3600).build();
+        return connection.lease(Cluster.PATIENCE).leaseGrant(request).getID();
     }
 
     private static long refusals(Member member, String budget) throws Exception {
@@ -190,16 +199,18 @@ class OverloadInteropTest {
     }
 
     @Test
-    void aClusterAtTheKeyLimitRestartsInstallsASnapshotAndRecovers() throws Exception {
+    void aClusterWithAFullLeaseRestartsInstallsASnapshotAndRecovers() throws Exception {
         var cluster = start(3);
         var leader = cluster.leader();
         var writer = cluster.direct(cluster.others(leader).getFirst());
         var lagging = cluster.others(leader).getLast();
         var large = ByteString.copyFromUtf8("large/");
         var keys = new ArrayList<ByteString>();
-        cluster.eventually("keys are refused", () -> {
+        long lease = grant(writer);
+        long next = grant(writer);
+        cluster.eventually("the lease's keys are refused", () -> {
             var key = large.concat(ByteString.copyFromUtf8("" + keys.size())).concat(MEGABYTE);
-            var status = put(writer, key, KEY);
+            var status = put(writer, key, KEY, lease);
             if (status.isOk()) {
                 keys.add(key);
             }
@@ -208,9 +219,10 @@ class OverloadInteropTest {
         var _ = cluster.awaitSame();
 
         lagging.kill();
+        // Keys without a lease have no limit. These alone exceed the state's budget of 32 MiB.
         for (int i = 0; i < 40; i++) {
-            cluster.eventually(
-                    "a value is written", () -> put(writer, KEY, MEGABYTE).isOk());
+            var key = ByteString.copyFromUtf8("plain/" + i).concat(MEGABYTE);
+            cluster.eventually("a key is written", () -> put(writer, key, KEY).isOk());
         }
         long logged = lagging.logLength();
         lagging.start(program);
@@ -218,20 +230,24 @@ class OverloadInteropTest {
         assertThat(lagging.logFrom(logged)).contains("finished applying incoming snapshot");
 
         var kv = cluster.direct(lagging).kv(Cluster.PATIENCE);
-        var end = ByteString.copyFromUtf8("large0");
-        assertThat(kv.range(RangeRequest.newBuilder().setKey(keys.getLast()).build())
-                        .getCount())
-                .isOne();
-        var deleted = kv.deleteRange(
-                DeleteRangeRequest.newBuilder().setKey(large).setRangeEnd(end).build());
-        assertThat(deleted.getDeleted()).isGreaterThanOrEqualTo(keys.size());
+        var last = RangeRequest.newBuilder().setKey(keys.getLast()).build();
+        assertThat(kv.range(last).getCount()).isOne();
+        assertThat(put(cluster.direct(lagging), KEY, KEY, lease).getDescription())
+                .isEqualTo(Refusal.NO_MEMORY.text());
+        var revoked = cluster.direct(lagging)
+                .lease(Cluster.PATIENCE)
+                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+        assertThat(kv.range(last).getCount()).isZero();
         var compaction = CompactionRequest.newBuilder()
-                .setRevision(deleted.getHeader().getRevision())
+                .setRevision(revoked.getHeader().getRevision())
                 .build();
-        var _ = kv.compact(compaction);
+        // Proposals are refused until the deletions are written.
         cluster.eventually(
-                "keys are accepted again",
-                () -> put(writer, large.concat(MEGABYTE), KEY).isOk());
+                "a compaction is accepted",
+                () -> writer.kv(Cluster.PATIENCE).compact(compaction).hasHeader());
+        cluster.eventually(
+                "another lease takes keys",
+                () -> put(writer, large.concat(MEGABYTE), KEY, next).isOk());
         assertThat(cluster.running()).hasSize(3);
     }
 }
