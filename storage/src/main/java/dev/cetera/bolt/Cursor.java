@@ -124,8 +124,8 @@ public final class Cursor {
         return isBucket() ? MemorySegment.NULL : leaf().valueInPlace(index[depth - 1]);
     }
 
-    /// Verifies the branch keys above the current key, which a scan does not otherwise read. It does so only at the two
-    /// ends of a leaf, so a scan can call it for every key.
+    /// Verifies the branch keys above the current key, which a scan does not otherwise read. It does so only at
+    /// the two ends of a leaf, so a scan can call it for every key.
     public void checkBranchKeys() throws CorruptionException {
         int inLeaf = index[depth - 1];
         if (depth == 1 || (inLeaf > 0 && inLeaf < leaf().count() - 1)) {

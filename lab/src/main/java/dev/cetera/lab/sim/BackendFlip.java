@@ -20,8 +20,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Starts a member on copies of a disk, each with a flipped bit in the backend. Every read must return what it returns
-/// on the intact copy, or fail with an error that names the file. Confined to the simulation thread.
+/// Starts a member on copies of a disk, each with a flipped bit in the backend. Every read must return what it
+/// returns on the intact copy, or fail with an error that names the file. Confined to the simulation thread.
 final class BackendFlip {
     /// Opens a member on a disk other than its own.
     @FunctionalInterface

@@ -114,7 +114,8 @@ final class BitFlips {
         return false;
     }
 
-    /// Checks how a member handles flipped bits in its backend. It uses copies of the disk, so the member survives.
+    /// Checks how a member handles flipped bits in its backend. It uses copies of the disk, so the member
+    /// survives.
     void tryDatabase(String name, FakeDisk disk, Random random, BackendFlip.Opener opener) throws IOException {
         var flip = BackendFlip.of(name, disk, opener);
         for (int i = 0; flip != null && i < FLIPS_PER_BACKEND; i++) {

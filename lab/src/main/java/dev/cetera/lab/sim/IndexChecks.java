@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Checks the files of one member's key index, across restarts. Once a checkpoint is committed, only injected damage
-/// or a received database may cause a rebuild. Confined to the simulation thread.
+/// Checks the files of one member's key index, across restarts. Once a checkpoint is committed, only injected
+/// damage or a received database may cause a rebuild. Confined to the simulation thread.
 final class IndexChecks {
     private static final IndexLimits UNCACHED = new IndexLimits(3, 1, 1, 0, 1, 1);
     private static final long SCRUB_STEP_BYTES = 8 << 10;
@@ -132,7 +132,8 @@ final class IndexChecks {
         }
     }
 
-    /// Describes the files, handles or entries that an idle member's index should have released, or returns null.
+    /// Describes the files, handles or entries that an idle member's index should have released, or returns
+    /// null.
     @Nullable
     String leak(FakeDisk disk, StateMachine machine) throws IOException {
         try (var file = machine.backend().snapshot()) {

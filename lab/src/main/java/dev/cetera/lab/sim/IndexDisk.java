@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// A disk wrapper that observes the key index during one incarnation of a member: its open files, its flushes and
-/// merges, and the faults that hit them. Confined to one thread at a time.
+/// A disk wrapper that observes the key index during one incarnation of a member: its open files, its flushes
+/// and merges, and the faults that hit them. Confined to one thread at a time.
 final class IndexDisk implements Disk {
     /// The methods of [IndexMaintenance] that create files.
     private static final Set<String> WRITERS = Set.of("flush", "merge");
