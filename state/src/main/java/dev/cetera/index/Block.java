@@ -150,7 +150,7 @@ final class Block {
         if (in.varint() - 1 <= at) {
             in.varint();
             long flags = in.varint();
-            long delta = ((flags & TOMBSTONE) != 0 ? 0 : 1) - ((flags & WAS_LIVE) != 0 ? 1 : 0);
+            long delta = ((flags & TOMBSTONE) != 0 ? 0L : 1L) - ((flags & WAS_LIVE) != 0 ? 1 : 0);
             into.add(delta, delta * (prefixLength + length));
         }
     }

@@ -20,11 +20,13 @@ import org.jspecify.annotations.Nullable;
 public final class GrowthAdmission {
     private final StateMachine machine;
     private final RefusalLog refusals;
+    private final RefusalLog fullLeases;
     private final AtomicLong inFlight = new AtomicLong();
 
     GrowthAdmission(StateMachine machine, TimeSource time) {
         this.machine = machine;
-        this.refusals = new RefusalLog("leases, their keys and users", "delete some", time::nanos);
+        this.refusals = new RefusalLog("leases, users and v2 keys", "delete some", time::nanos);
+        this.fullLeases = new RefusalLog("the keys of one lease", "spread them over more leases", time::nanos);
     }
 
     /// Reserves `bytes` of growth. Returns null on success, and the refusal otherwise.
@@ -58,7 +60,7 @@ public final class GrowthAdmission {
         } catch (IOException _) {
             return Refusal.STOPPED; // the committer stops the member over a damaged index
         }
-        refusals.refused(machine.memory().limitBytes(), machine.memory().limitBytes());
+        fullLeases.refused(machine.memory().limitBytes(), machine.memory().limitBytes());
         return Refusal.NO_MEMORY;
     }
 
@@ -72,6 +74,6 @@ public final class GrowthAdmission {
     }
 
     public long refusals() {
-        return refusals.count();
+        return refusals.count() + fullLeases.count();
     }
 }
