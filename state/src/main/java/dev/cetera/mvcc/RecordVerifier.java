@@ -49,7 +49,8 @@ final class RecordVerifier {
     }
 
     private CorruptionException mismatch(long main, int sub, String detail) {
-        return corrupt("checksum mismatch at key revision " + main + "_" + sub + ": " + detail + "; replace this member, or restore a backup");
+        return corrupt("checksum mismatch at key revision " + main + "_" + sub + ": " + detail
+                + "; replace this member, or restore a backup");
     }
 
     CorruptionException missing(long main, long sub) {

@@ -150,7 +150,8 @@ class HeapPlanInteropTest {
                 .setRevision(deleted.getHeader().getRevision())
                 .build());
         assertThat(countKeys()).isEqualTo(keys - 5000);
-        var _ = auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("role0").build());
+        var _ = auth().roleDelete(
+                        AuthRoleDeleteRequest.newBuilder().setRole("role0").build());
         assertThat(addRole("again").getCode()).isEqualTo(Status.Code.OK);
         assertThat(kv.range(largeRange()).getKvs(0).getValue()).isEqualTo(VALUE);
         assertThat(member.logFrom(0)).doesNotContain("OutOfMemoryError");

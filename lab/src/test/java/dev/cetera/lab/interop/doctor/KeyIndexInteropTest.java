@@ -100,7 +100,8 @@ class KeyIndexInteropTest {
         ctl.ok("lease revoke " + LEASE);
         assertThat(ctl.ok("get --prefix key/ --keys-only").lines().filter(line -> !line.isEmpty()))
                 .hasSize(TXNS * TXN_KEYS - before.leaseKeys().size())
-                .doesNotContain(before.leaseKeys().getFirst(), before.leaseKeys().getLast());
+                .doesNotContain(
+                        before.leaseKeys().getFirst(), before.leaseKeys().getLast());
         var revoked = contents();
         member.terminate();
 
@@ -127,7 +128,8 @@ class KeyIndexInteropTest {
         member.terminate();
 
         flipLastBit("FIRST-A");
-        assertThat(damage()).contains("checksum mismatch at key revision 2:", backend().toString());
+        assertThat(damage())
+                .contains("checksum mismatch at key revision 2:", backend().toString());
         var _ = start(cetera);
         assertThat(root.ok("get second")).contains("SECOND-A");
         long logged = member.logLength();
@@ -181,7 +183,8 @@ class KeyIndexInteropTest {
                 var _ = connection.kv(Cluster.PATIENCE).txn(txn.build());
             }
         }
-        Await.await("the index has a file", Cluster.PATIENCE, () -> !indexFiles().isEmpty());
+        Await.await(
+                "the index has a file", Cluster.PATIENCE, () -> !indexFiles().isEmpty());
     }
 
     private Contents contents() {
