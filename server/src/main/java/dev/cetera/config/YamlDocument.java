@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +85,7 @@ final class YamlDocument {
         try {
             requireShallow(text);
             for (var document : new Compose(SETTINGS).composeAllFromString(text)) {
-                return value(document, 0);
+                return value(document, 0, new IdentityHashMap<>());
             }
             return new Value.Null();
         } catch (MarkedYamlEngineException bad) {
@@ -116,14 +117,24 @@ final class YamlDocument {
         }
     }
 
-    private static Value value(Node node, int depth) throws BadFile {
-        requireShallow(depth); // this depth includes expanded aliases
+    /// Converts each node once, because a few nested aliases would otherwise expand exponentially.
+    private static Value value(Node node, int depth, IdentityHashMap<Node, Value> converted) throws BadFile {
+        var value = converted.get(node);
+        if (value == null) {
+            value = convert(node, depth, converted);
+            converted.put(node, value);
+        }
+        return value;
+    }
+
+    private static Value convert(Node node, int depth, IdentityHashMap<Node, Value> converted) throws BadFile {
+        requireShallow(depth); // ends a cycle of aliases
         return switch (node) {
             case ScalarNode scalar -> scalar(scalar);
             case SequenceNode sequence -> {
                 var items = new ArrayList<Value>();
                 for (var item : sequence.getValue()) {
-                    items.add(value(item, depth + 1));
+                    items.add(value(item, depth + 1, converted));
                 }
                 yield new Value.Items(items);
             }
@@ -133,7 +144,7 @@ final class YamlDocument {
                     if (!(field.getKeyNode() instanceof ScalarNode key)) {
                         throw new BadFile("error converting YAML to JSON: yaml: a key that is no word");
                     }
-                    var value = value(field.getValueNode(), depth + 1);
+                    var value = value(field.getValueNode(), depth + 1, converted);
                     if (key.getValue().equals("<<") && key.getScalarStyle() == ScalarStyle.PLAIN) {
                         merge(value, fields);
                     } else {
