@@ -120,6 +120,7 @@ public final class IndexMaintenance {
                 limitedSteps = LIMITED_STEPS;
             }
             cancelMerges();
+            deleteRetired();
             throw full;
         }
     }
@@ -131,10 +132,15 @@ public final class IndexMaintenance {
             backend.commit();
             uncommitted = false;
         }
-        while (!retired.isEmpty()) {
-            directory.delete(retired.removeLast());
-        }
+        deleteRetired();
         return worked;
+    }
+
+    private void deleteRetired() throws IOException {
+        while (!uncommitted && !retired.isEmpty()) {
+            directory.delete(retired.getLast());
+            retired.removeLast();
+        }
     }
 
     /// Writes the frozen memtables whose records are committed to one run, which the next commit names.

@@ -81,6 +81,9 @@ final class IndexLoader {
             }
             // A scheduled compaction may already have removed the tombstones that were the newest revisions.
             long revision = Math.max(Math.max(1, fileRevision), Math.max(finished, scheduled));
+            if (revision < index.maintenance().flushedRevision()) {
+                throw file.corrupt("revision " + index.maintenance().flushedRevision() + " is missing");
+            }
             loaded = new LoadedIndex(index, rebuilding ? sums : annotation.records(), revision, finished, scheduled);
             return loaded;
         } finally {

@@ -73,7 +73,7 @@ final class RevisionLog implements Closeable {
 
     private boolean nextInBackend(Cursor records) throws IOException {
         var before = previous;
-        boolean more = before == null ? records.seek(from) : records.next();
+        boolean more = before == null ? seek(records) : records.next();
         var found = more ? records.key() : Revision.putKey(lastInBackend + 1, 0);
         if (!Revision.isKey(found) || Arrays.compareUnsigned(found, before == null ? from : key) < 0) {
             throw verifier.corrupt("invalid revision in bucket key after revision " + (before == null ? 0 : main()));
@@ -92,6 +92,17 @@ final class RevisionLog implements Closeable {
         key = found;
         previous = revision;
         return revision.main() <= lastInBackend;
+    }
+
+    /// Where gaps are normal, a damaged revision could hide a record just before the start. That one is verified too.
+    private boolean seek(Cursor records) throws IOException {
+        if (Revision.mainOf(from) < firstComplete) {
+            var _ = records.seek(from);
+            if (records.prev() && Revision.isKey(records.key())) {
+                var _ = verifier.verify(view.index(), records.key(), KeyValue.of(records.value()));
+            }
+        }
+        return records.seek(from);
     }
 
     long main() {

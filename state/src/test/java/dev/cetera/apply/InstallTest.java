@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
@@ -123,6 +124,8 @@ class InstallTest {
         var backend = member.state.backend();
         var store = member.state.store();
         var stop = new AtomicBoolean();
+        // Limited, because a compaction waits while defragmentations follow each other.
+        var defragmentations = new Semaphore(0);
         try (var threads = Executors.newCachedThreadPool()) {
             var running = new ArrayList<Future<?>>();
             for (int i = 0; i < 2; i++) {
@@ -134,12 +137,15 @@ class InstallTest {
             })));
             running.add(threads.submit(until(stop, () -> {
                 backend.commit();
-                backend.defragment();
+                if (defragmentations.tryAcquire()) {
+                    backend.defragment();
+                }
                 return 0;
             })));
             try {
                 for (int world = 1; world <= 25; world++) {
                     long compactAt = world % 3 == 0 ? 150 + world : 0;
+                    defragmentations.release(4);
                     var unfinished = install(disk, member.state, world(world, 200 + 20 * world, compactAt));
                     assertThat(unfinished != null).isEqualTo(compactAt > 0);
                     assertThat(readAll(store)).isEqualTo(world);

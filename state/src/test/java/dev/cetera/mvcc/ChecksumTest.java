@@ -68,6 +68,21 @@ class ChecksumTest {
     }
 
     @Test
+    void aDamagedRevisionDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
+        fixture.compact();
+        flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 7);
+        assertMismatchAt(300, () -> fixture.store.history(301, 1000, Long.MAX_VALUE));
+    }
+
+    @Test
+    void aDamagedLastRevisionDoesNotTurnTheStoreBack() throws IOException {
+        fixture.compact();
+        fixture.put(300, 310).store.commitForClose();
+        flip(fixture.disk, Revision.putKey(311, 0), 7);
+        assertThatThrownBy(() -> new IndexFixture(fixture.disk.kill())).hasMessageContaining("revision 311 is missing");
+    }
+
+    @Test
     void aCompactionRemovesNothingOnAccountOfADamagedKey() throws IOException {
         fixture.put(40, 41);
         flip(fixture.disk, key(40), key(40).length - 1);
