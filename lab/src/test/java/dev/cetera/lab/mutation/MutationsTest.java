@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import dev.cetera.lab.OwnPool;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -66,10 +67,10 @@ class MutationsTest {
     @Test
     @Tag("long")
     void everyMutationCompiles() {
-        var failures = Mutations.all().parallelStream()
+        var failures = OwnPool.call(() -> Mutations.all().parallelStream()
                 .flatMap(mutation -> Stream.ofNullable(catchThrowable(() -> Mutant.of(mutation.edits())))
                         .map(failure -> mutation.name() + ": " + failure.getMessage()))
-                .toList();
+                .toList());
         assertThat(failures).isEmpty();
     }
 

@@ -2,6 +2,7 @@ package dev.cetera.lab.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.OwnPool;
 import dev.cetera.lab.workload.OperationKind;
 import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
@@ -96,20 +97,20 @@ class ClusterSimulationTest {
     }
 
     private static List<Report> run(int members, int seeds) {
-        return LongStream.of(Seeds.range(0, seeds))
+        return OwnPool.call(() -> LongStream.of(Seeds.range(0, seeds))
                 .parallel()
                 .mapToObj(seed -> ClusterSimulation.run(seed, members))
-                .toList();
+                .toList());
     }
 
     /// @param complaint what must be noticed, as a regular expression
     private static void assertNoticed(InjectedBug injectedBug, int mostSeeds, String complaint) {
-        var noticed = LongStream.range(0, mostSeeds)
+        var noticed = OwnPool.call(() -> LongStream.range(0, mostSeeds)
                 .parallel()
                 .mapToObj(seed -> complaint(seed, injectedBug))
                 .filter(Objects::nonNull)
                 .filter(what -> what.matches("(?s).*(" + complaint + ").*"))
-                .findAny();
+                .findAny());
         assertThat(noticed).as("%s in %s seeds", injectedBug, mostSeeds).isPresent();
     }
 

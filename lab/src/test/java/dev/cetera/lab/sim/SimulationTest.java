@@ -3,6 +3,7 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.lab.OwnPool;
 import dev.cetera.testkit.Seeds;
 import java.nio.file.Path;
 import java.util.function.Predicate;
@@ -24,10 +25,10 @@ class SimulationTest {
 
     @Test
     void everythingAcknowledgedSurvivesEveryCrash() {
-        var reports = LongStream.of(Seeds.range(0, SEEDS))
+        var reports = OwnPool.call(() -> LongStream.of(Seeds.range(0, SEEDS))
                 .parallel()
                 .mapToObj(Simulation::run)
-                .toList();
+                .toList());
         assertThat(reports.stream().mapToInt(Simulation.Report::crashes).sum()).isGreaterThan(SEEDS);
         var events = reports.stream()
                 .flatMap(report -> report.indexEvents().keySet().stream())
@@ -41,7 +42,10 @@ class SimulationTest {
 
     @Test
     void aFileHoldsWhatWasCommittedAndNotMuchMore() {
-        LongStream.of(Seeds.range(0, FILES)).parallel().forEach(FileSimulation::run);
+        OwnPool.call(() -> {
+            LongStream.of(Seeds.range(0, FILES)).parallel().forEach(FileSimulation::run);
+            return FILES;
+        });
     }
 
     @Test
@@ -79,7 +83,7 @@ class SimulationTest {
             disk.skipSyncs(syncs);
             return disk;
         };
-        return LongStream.range(0, SEEDS_TO_NOTICE).parallel().anyMatch(seed -> breaks(seed, sabotage));
+        return OwnPool.call(() -> LongStream.range(0, SEEDS_TO_NOTICE).parallel().anyMatch(seed -> breaks(seed, sabotage)));
     }
 
     private static boolean breaks(long seed, UnaryOperator<FakeDisk> sabotage) {
