@@ -165,7 +165,7 @@ public final class Compaction {
             long first = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
             var resumeKey = next == null ? Revision.putKey(first, 0) : next;
             var cursor = snapshot.cursor(Bucket.KEY);
-            var lookups = snapshot.cursor(Bucket.KEY);
+            var lookups = snapshot.lookups(Bucket.KEY);
             long maxBytes = store.limits().compactedBytes();
             int seen = 0;
             for (var more = cursor.seek(resumeKey); more && seen < most && batch.bytes < maxBytes; seen++) {

@@ -21,6 +21,9 @@ final class RecordReader implements AutoCloseable {
         }
     }
 
+    /// A longer record is read with readahead.
+    private static final int SHORT_BYTES = 32 << 10;
+
     private final Store store;
     private final View view;
     private final long at;
@@ -41,12 +44,17 @@ final class RecordReader implements AutoCloseable {
         if (recent != null) {
             return recent;
         }
-        var stored = view.isOf(file()) ? records().get(Revision.putKey(version.main(), version.sub())) : null;
+        var stored = view.isOf(file()) ? stored(version) : null;
         if (stored == null) {
             requireComplete();
             throw store.verifier().missing(version.main(), version.sub());
         }
         return store.verifier().verify(version, stored);
+    }
+
+    private byte @Nullable [] stored(KeyVersion version) throws IOException {
+        var key = Revision.putKey(version.main(), version.sub());
+        return version.bytes() > SHORT_BYTES ? file().get(Bucket.KEY, key) : records().get(key);
     }
 
     /// Opens the snapshot, and checks that it has all records of the revision. A compaction is published in a view
@@ -66,7 +74,7 @@ final class RecordReader implements AutoCloseable {
 
     private Cursor records() throws IOException {
         if (records == null) {
-            records = file().cursor(Bucket.KEY);
+            records = file().lookups(Bucket.KEY);
         }
         return records;
     }

@@ -142,6 +142,12 @@ public final class Snapshot implements Closeable {
         return cursor(bucket.bytes());
     }
 
+    /// Like [#cursor(Bucket)], for scattered reads instead of a scan.
+    public Cursor lookups(Bucket bucket) throws IOException {
+        var found = tx.bucketForLookups(bucket.bytes());
+        return found == null ? cursor(bucket) : found.cursor();
+    }
+
     Cursor cursor(byte[] name) throws IOException {
         return requireBucket(name).cursor();
     }

@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class CommitVersion {
     private final Meta meta;
     private final Pages pages;
+    private final Pages lookupPages;
     private final Mapping mapping;
     private final AtomicInteger refCount = new AtomicInteger(1);
 
@@ -15,6 +16,7 @@ final class CommitVersion {
     CommitVersion(Path path, Meta meta, Mapping mapping) {
         this.meta = meta;
         this.pages = new Pages(path, mapping.segment(), meta.pageSize(), meta.highWater());
+        this.lookupPages = new Pages(path, mapping.lookupSegment(), meta.pageSize(), meta.highWater());
         this.mapping = mapping;
     }
 
@@ -24,6 +26,11 @@ final class CommitVersion {
 
     Pages pages() {
         return pages;
+    }
+
+    /// Returns the same pages as [#pages], for scattered reads.
+    Pages lookupPages() {
+        return lookupPages;
     }
 
     Mapping mapping() {

@@ -10,31 +10,44 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// A memory mapping of the file, unmapped when the last version that uses it is released. Thread-safe through an atomic
 /// reference count.
 final class Mapping {
+    /// From this size on, the file is mapped a second time for lookups. Readahead speeds up a scan, but makes a lookup
+    /// read a hundred pages, which evict others when the file is larger than the page cache.
+    private static final long LARGE_BYTES = 1L << 30;
+
     private final OpenFile file;
     private final Arena arena;
     private final MemorySegment segment;
+    private final MemorySegment lookupSegment;
     private final AtomicInteger refCount = new AtomicInteger(1);
 
-    private Mapping(OpenFile file, Arena arena, MemorySegment segment) {
+    private Mapping(OpenFile file, Arena arena, MemorySegment segment, MemorySegment lookupSegment) {
         this.file = file;
         this.arena = arena;
         this.segment = segment;
+        this.lookupSegment = lookupSegment;
     }
 
     /// Maps the file. The mapping starts with a reference count of one.
     @SuppressWarnings("MustBeClosedChecker") // closed by the last release
     static Mapping of(OpenFile file, long bytes) throws IOException {
         var arena = Arena.ofShared();
-        MemorySegment segment = null;
+        Mapping mapping = null;
         try {
-            segment = file.file().map(bytes, arena);
+            var segment = file.file().map(bytes, arena);
+            var lookupSegment = bytes < LARGE_BYTES ? segment : file.file().mapWithoutReadahead(bytes, arena);
+            mapping = new Mapping(file, arena, segment, lookupSegment);
         } finally {
-            if (segment == null) {
+            if (mapping == null) {
                 arena.close();
             }
         }
         file.retain();
-        return new Mapping(file, arena, segment);
+        return mapping;
+    }
+
+    /// Returns the same bytes as [#segment], for scattered reads.
+    MemorySegment lookupSegment() {
+        return lookupSegment;
     }
 
     MemorySegment segment() {

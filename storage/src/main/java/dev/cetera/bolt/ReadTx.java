@@ -36,14 +36,23 @@ public final class ReadTx implements Tx, Closeable {
     @Override
     public @Nullable Bucket bucket(byte[] name) throws CorruptionException {
         checkOpen();
-        var root = bucketRoot(version, name);
-        return root == null ? null : new ReadBucket(this, version.pages(), root);
+        return bucket(version.pages(), name);
+    }
+
+    /// Like [#bucket(byte[])], but for scattered reads: a page that is not in memory is read without readahead.
+    public @Nullable Bucket bucketForLookups(byte[] name) throws CorruptionException {
+        checkOpen();
+        return bucket(version.lookupPages(), name);
+    }
+
+    private @Nullable Bucket bucket(Pages pages, byte[] name) throws CorruptionException {
+        var root = bucketRoot(pages, version.meta(), name);
+        return root == null ? null : new ReadBucket(this, pages, root);
     }
 
     /// Returns the root page of the named bucket, or null if it does not exist. The root bucket must hold only buckets.
-    static @Nullable Page bucketRoot(CommitVersion version, byte[] name) throws CorruptionException {
-        var pages = version.pages();
-        var leaf = (Page) Elements.leaf(pages.page(version.meta().root()), pages, name);
+    static @Nullable Page bucketRoot(Pages pages, Meta meta, byte[] name) throws CorruptionException {
+        var leaf = (Page) Elements.leaf(pages.page(meta.root()), pages, name);
         int i = leaf.find(name);
         if (i >= 0 && !leaf.isBucket(i)) {
             throw pages.corrupt(-1, "found a value instead of bucket " + displayName(name));

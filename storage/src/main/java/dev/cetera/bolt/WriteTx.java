@@ -48,11 +48,11 @@ public final class WriteTx implements Tx, AutoCloseable {
     private @Nullable BucketWriter writer(byte[] name) throws CorruptionException {
         var writer = writers.get(name);
         if (writer == null) {
-            var root = ReadTx.bucketRoot(base, name);
+            var root = ReadTx.bucketRoot(base.lookupPages(), base.meta(), name);
             if (root == null) {
                 return null;
             }
-            writer = new BucketWriter(this, new Tree(base.pages(), root), sequence(name));
+            writer = new BucketWriter(this, new Tree(base.lookupPages(), root), sequence(name));
             writers.put(name.clone(), writer);
         }
         return writer;

@@ -40,6 +40,11 @@ public interface DiskFile extends Closeable {
     /// mapping. Bytes beyond the end of the file must not be accessed.
     MemorySegment map(long length, Arena arena) throws IOException;
 
+    /// Like [#map], but a page fault reads only its own page, if the system supports that.
+    default MemorySegment mapWithoutReadahead(long length, Arena arena) throws IOException {
+        return map(length, arena);
+    }
+
     @Override
     void close() throws IOException;
 }

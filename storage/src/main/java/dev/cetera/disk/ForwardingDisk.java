@@ -124,6 +124,11 @@ abstract class ForwardingDisk implements Disk {
         }
 
         @Override
+        public MemorySegment mapWithoutReadahead(long length, Arena arena) throws IOException {
+            return file.mapWithoutReadahead(length, arena);
+        }
+
+        @Override
         public void close() throws IOException {
             file.close();
         }

@@ -53,6 +53,7 @@ final class Posix {
     private static final int SEEK_END = 2;
     private static final int PROT_READ = 1;
     private static final int MAP_SHARED = 1;
+    private static final int MADV_RANDOM = 1;
 
     private static final int ALLOCATE_ATTEMPTS = 3;
 
@@ -86,6 +87,7 @@ final class Posix {
         static final MethodHandle MMAP = plain("mmap", FunctionDescriptor.of(LONG, LONG, LONG, INT, INT, INT, LONG));
         static final MethodHandle MUNMAP = plain("munmap", FunctionDescriptor.of(INT, LONG, LONG));
         static final MethodHandle MLOCK = plain("mlock", FunctionDescriptor.of(INT, LONG, LONG));
+        static final MethodHandle MADVISE = plain("madvise", FunctionDescriptor.of(INT, LONG, LONG, INT));
         static final MethodHandle STRERROR = Linker.nativeLinker()
                 .downcallHandle(
                         Linker.nativeLinker().defaultLookup().findOrThrow("strerror"),
@@ -247,6 +249,12 @@ final class Posix {
     /// Faults in a mapping's pages and locks them in memory until it is unmapped.
     static void lockInMemory(MemorySegment mapping, Path path) throws IOException {
         checked(call(state -> (int) Call.MLOCK.invokeExact(state, mapping.address(), mapping.byteSize())), path);
+    }
+
+    /// Turns readahead off for a mapping. A failure only leaves it on.
+    static void adviseRandom(MemorySegment mapping) {
+        var _ = call(
+                state -> (int) Call.MADVISE.invokeExact(state, mapping.address(), mapping.byteSize(), MADV_RANDOM));
     }
 
     /// Creates a shared read-only mapping from the start of the file. Closing the arena passes it to [Unmapper].

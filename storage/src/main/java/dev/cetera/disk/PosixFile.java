@@ -174,6 +174,13 @@ final class PosixFile implements DiskFile {
     }
 
     @Override
+    public MemorySegment mapWithoutReadahead(long length, Arena arena) throws IOException {
+        var mapping = map(length, arena);
+        Posix.adviseRandom(mapping);
+        return mapping;
+    }
+
+    @Override
     public void close() throws IOException {
         closeLock.writeLock().lock();
         try {
