@@ -54,7 +54,9 @@ final class RecordReader implements AutoCloseable {
 
     private byte @Nullable [] stored(KeyVersion version) throws IOException {
         var key = Revision.putKey(version.main(), version.sub());
-        return version.bytes() > SHORT_BYTES ? file().get(Bucket.KEY, key) : records().get(key);
+        return version.bytes() > SHORT_BYTES
+                ? file().get(Bucket.KEY, key)
+                : records().get(key);
     }
 
     /// Opens the snapshot, and checks that it has all records of the revision. A compaction is published in a view

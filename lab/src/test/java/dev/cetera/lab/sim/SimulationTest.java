@@ -83,7 +83,8 @@ class SimulationTest {
             disk.skipSyncs(syncs);
             return disk;
         };
-        return OwnPool.call(() -> LongStream.range(0, SEEDS_TO_NOTICE).parallel().anyMatch(seed -> breaks(seed, sabotage)));
+        return OwnPool.call(
+                () -> LongStream.range(0, SEEDS_TO_NOTICE).parallel().anyMatch(seed -> breaks(seed, sabotage)));
     }
 
     private static boolean breaks(long seed, UnaryOperator<FakeDisk> sabotage) {
