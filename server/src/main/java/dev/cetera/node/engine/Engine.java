@@ -89,7 +89,7 @@ public final class Engine implements RaftReceiver {
     private static final long MAX_APPLY_GAP = 50_000;
 
     /// The largest recommended backend quota.
-    private static final long RECOMMENDED_QUOTA_BYTES = 32L << 30;
+    private static final long RECOMMENDED_QUOTA_BYTES = 8L << 30;
 
     private static final Log LOG = Log.of("etcdserver");
 
