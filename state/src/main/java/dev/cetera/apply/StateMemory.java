@@ -8,6 +8,7 @@ import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.Attachments;
+import dev.cetera.mvcc.RangeSize;
 import dev.cetera.mvcc.Store;
 import dev.cetera.v2.V2Store;
 import java.io.IOException;
@@ -26,6 +27,9 @@ import java.util.Set;
 public final class StateMemory {
     /// The approximate heap that deleting a key with a lease uses until the backend and the index have written it.
     private static final long LEASED_KEY_BYTES = 600;
+
+    /// A deleted key is copied for the backend, for watchers, and for both key spaces of the index.
+    private static final int KEY_COPIES = 4;
 
     /// The applier measures the lease of one in this many requests that attach keys.
     private static final int SAMPLE_INTERVAL = 64;
@@ -113,12 +117,16 @@ public final class StateMemory {
     /// matter.
     private long leaseBytes(InternalRaftRequest request) throws IOException {
         long most = 0;
-        if (attachments.sizeBound().deletionCost() * LEASED_KEY_BYTES >= limitBytes) {
+        if (deletionBytes(attachments.sizeBound()) >= limitBytes) {
             for (long lease : leases(request)) {
-                most = Math.max(most, attachments.size(lease).deletionCost() * LEASED_KEY_BYTES);
+                most = Math.max(most, deletionBytes(attachments.size(lease)));
             }
         }
         return most;
+    }
+
+    private static long deletionBytes(RangeSize size) {
+        return Math.max(size.keys() * LEASED_KEY_BYTES, size.keyBytes() * KEY_COPIES);
     }
 
     private static Set<Long> leases(InternalRaftRequest request) {

@@ -81,11 +81,6 @@ public final class KeyValue {
         return bytesOf(KEY);
     }
 
-    /// Returns whether the encoding starts with a complete key field. Also works on a prefix of a record.
-    public boolean beginsWithKey() {
-        return encoded.length > 0 && encoded[0] == (KEY << 3 | BYTES) && varintAt(1) <= encoded.length - skipVarint(1);
-    }
-
     /// Returns a copy of the value.
     public byte[] value() {
         return bytesOf(VALUE);

@@ -1,7 +1,6 @@
 package dev.cetera.bolt;
 
 import dev.cetera.disk.CorruptionException;
-import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -116,12 +115,6 @@ public final class Cursor {
     /// Returns a copy of the value, or an empty array for a nested bucket.
     public byte[] value() throws CorruptionException {
         return isBucket() ? new byte[0] : leaf().value(index[depth - 1]);
-    }
-
-    /// Like [#value], but without copying, so that overflow pages are read only if they are accessed. The result is
-    /// valid while the transaction is open.
-    public MemorySegment valueInPlace() throws CorruptionException {
-        return isBucket() ? MemorySegment.NULL : leaf().valueInPlace(index[depth - 1]);
     }
 
     /// Verifies the branch keys above the current key, which a scan does not otherwise read. It does so only at

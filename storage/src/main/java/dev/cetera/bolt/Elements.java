@@ -1,7 +1,6 @@
 package dev.cetera.bolt;
 
 import dev.cetera.disk.CorruptionException;
-import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /// The sorted elements of a page or node: keys and values in a leaf, or keys and children in a branch. A branch key is
@@ -20,11 +19,6 @@ sealed interface Elements permits Page, Node {
 
     /// Returns the i-th value of a leaf. A page returns a copy, and a node returns its own array.
     byte[] value(int i) throws CorruptionException;
-
-    /// Returns the i-th value of a leaf without copying. The result is valid while the transaction is open.
-    default MemorySegment valueInPlace(int i) throws CorruptionException {
-        return MemorySegment.ofArray(value(i)).asReadOnly();
-    }
 
     /// Returns whether the i-th value is a bucket header.
     boolean isBucket(int i) throws CorruptionException;

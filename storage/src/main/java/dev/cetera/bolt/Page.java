@@ -170,11 +170,6 @@ final class Page implements Elements {
     }
 
     @Override
-    public MemorySegment valueInPlace(int i) throws CorruptionException {
-        return map.asSlice(keyOffset(i) + keyLength(i), valueLength(i));
-    }
-
-    @Override
     public boolean isBucket(int i) {
         return leaf && (map.get(INT, element(i)) & BUCKET_FLAG) != 0;
     }

@@ -360,9 +360,12 @@ final class KeyRequests {
 
     private long deletedBy(DeleteRangeRequest request) throws IOException {
         var end = request.getRangeEnd();
-        return end.isEmpty()
-                ? 1
-                : store.size(request.getKey().toByteArray(), end.toByteArray()).deletionCost();
+        if (end.isEmpty()) {
+            return 1;
+        }
+        // The keys themselves may be as large as the budget. Their copies use the share of the key index.
+        var size = store.size(request.getKey().toByteArray(), end.toByteArray());
+        return Math.max(size.keys(), size.keyBytes() / DELETED_KEY_BYTES);
     }
 
     /// Sets an explicit zero value on each comparison that has no value for its target. JSON omits zeros, and a
