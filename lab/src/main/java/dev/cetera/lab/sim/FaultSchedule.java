@@ -274,7 +274,10 @@ final class FaultSchedule {
             case DATABASE_ROT -> host.tryCorruptBackend();
             case INDEX_DAMAGE -> host.damageIndex();
             case INDEX_ROT -> host.flipIndexBit();
-            case FAULT_IN_INDEX -> host.failInIndex(Fault.values()[random.nextInt(Fault.values().length)]);
+            case FAULT_IN_INDEX -> {
+                var faults = List.of(Fault.values());
+                host.failInIndex(faults.get(random.nextInt(faults.size())));
+            }
             case PAUSE -> host.pause(randomDuration(4_000));
             case STUCK_DISK -> host.stallDisk(randomDuration(5_000));
             case SLOW_DISK -> host.slowDown(randomDuration(10_000));
