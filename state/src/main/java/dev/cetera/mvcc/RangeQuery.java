@@ -12,7 +12,7 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Proj
     /// What a query returns in addition to the key count.
     public enum Projection {
         KEY_VALUES,
-        /// Key-values with only their revisions and version, which the index holds in memory.
+        /// Key-values with only their revisions and version, which the index holds.
         NUMBERS,
         COUNT
     }
