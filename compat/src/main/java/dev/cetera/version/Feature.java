@@ -153,6 +153,9 @@ public enum Feature {
     /// With authentication enabled, Status needs the root role.
     STATUS_NEEDS_ROOT(since("3.4.0").and(before("3.5.0"))),
 
+    /// A Go member serves AuthStatus by proposing an entry, on which members before 3.4.31 crash.
+    AUTH_STATUS_ENTRY(since("3.5.0")),
+
     /// AuthStatus needs no root role.
     PUBLIC_AUTH_STATUS(since("3.7.0")),
 

@@ -98,6 +98,7 @@ class FeatureTest {
             Map.entry(Feature.CTL_BOX_TABLES, "-3.6.9 +3.7.0 +3.7.1"),
             Map.entry(Feature.STATUS_NEEDS_USER, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.STATUS_NEEDS_ROOT, "-3.3.27 +3.4.45 -3.5.33"),
+            Map.entry(Feature.AUTH_STATUS_ENTRY, "-3.4.45 +3.5.0 +3.7.1"),
             Map.entry(Feature.PUBLIC_AUTH_STATUS, "-3.6.0 +3.7.0 +3.7.1"),
             Map.entry(Feature.CODED_AUTH_ERRORS, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.CODED_MAINTENANCE_ERRORS, "-3.5.0 +3.6.0 +3.7.1"),

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Appends to the log of a backup directory and holds the directory's lock. After a crash at any point, the log ends at
 /// a commit and the next writer resumes there. After an exception the writer may only be closed. Confined to one
 /// thread.
-public final class BackupWriter implements Closeable {
+public final class BackupWriter implements LogWriter, Closeable {
     /// A segment ends with the first commit that takes it to this size.
     private static final long SEGMENT_BYTES = 64 << 20;
 
@@ -95,18 +95,18 @@ public final class BackupWriter implements Closeable {
         gap = null;
     }
 
-    /// Returns why [#startChain] must be called next, or null if the log can be continued.
+    @Override
     public @Nullable Gap gap() {
         return gap;
     }
 
-    /// Ends the current chain at its last commit.
+    @Override
     public void endChain(Gap why) throws IOException {
         gap = why;
         closeSegment();
     }
 
-    /// Starts a chain whose log follows `start`.
+    @Override
     public void startChain(long clusterId, Position start) throws IOException {
         var header = new SegmentHeader(
                 lastChain + 1,
@@ -121,41 +121,42 @@ public final class BackupWriter implements Closeable {
         gap = null;
     }
 
-    /// Returns the state of the current chain as of the last commit.
+    @Override
     public SegmentHeader committed() {
         return segment().header();
     }
 
-    /// Adds a change to the next revision.
-    ///
-    /// @param row the change's value in the backend's key bucket
+    @Override
     public void change(boolean delete, byte[] row) throws IOException {
         segment().change(delete, row);
     }
 
-    /// Ends the next revision; see [LogVisitor#endOfRevision].
+    @Override
     public void endRevision(long receivedMillis, long completeMillis) throws IOException {
         segment().endRevision(receivedMillis, completeMillis);
     }
 
+    @Override
     public void lease(long id, long ttlSeconds) throws IOException {
         segment().lease(id, ttlSeconds);
     }
 
+    @Override
     public void hash(RecordedHash hash) throws IOException {
         segment().hash(hash);
     }
 
-    /// Starts a new segment at the next commit, so that retention can delete the current one separately.
+    @Override
     public void rotateSoon() {
         rotationWanted = true;
     }
 
+    @Override
     public boolean hasUncommitted() {
         return segment().hasUncommitted();
     }
 
-    /// Makes all records durable. Must not be called within a revision.
+    @Override
     public void commit(Position position) throws IOException {
         var end = withHighest(position);
         var current = segment();
@@ -172,7 +173,7 @@ public final class BackupWriter implements Closeable {
         rotationWanted = false;
     }
 
-    /// Drops all records since the last commit.
+    @Override
     public void rollBack() throws IOException {
         segment().rollBack();
     }

@@ -35,7 +35,8 @@ public final class Replay {
     /// @param addedLeases the number of leases granted after the snapshot
     /// @param unknownTtls the number of added leases whose TTL was not recorded
     /// @param fingerprint differs between restores that produce different contents
-    public record Result(BaseSnapshot base, long keys, long addedLeases, long unknownTtls, String fingerprint) {}
+    public record Result(
+            BaseSnapshot base, long keys, long addedLeases, long unknownTtls, int alarmsCleared, String fingerprint) {}
 
     private final Disk disk;
     private final RestorePoint point;
@@ -45,6 +46,7 @@ public final class Replay {
     private long keys;
     private long addedLeases;
     private long unknownTtls;
+    private int alarmsCleared;
 
     private Replay(Disk disk, RestorePoint point, BaseSnapshot base, Options options) {
         this.disk = disk;
@@ -91,6 +93,7 @@ public final class Replay {
             history.advanceTo(point.revision());
             readTtls(ttls);
             clearLeaseCheckpoints(backend);
+            clearAlarms(backend);
             history.scan(point.revision(), row -> apply(row, history.isLive(row), ttls, backend));
             if (!options.keepHistory) {
                 var revision = Revision.putKey(point.revision(), 0);
@@ -100,7 +103,7 @@ public final class Replay {
             backend.commit();
         }
         var fingerprint = base.path().getFileName() + "/" + point.revision() + "/" + contents.getValue();
-        return new Result(base, keys, addedLeases, unknownTtls, fingerprint);
+        return new Result(base, keys, addedLeases, unknownTtls, alarmsCleared, fingerprint);
     }
 
     private void apply(History.Row row, boolean live, ScratchTable ttls, BatchWriter backend) throws IOException {
@@ -149,6 +152,21 @@ public final class Replay {
                     var cleared = lease.toBuilder().clearRemainingTTL().build();
                     backend.put(Bucket.LEASE, cursor.key(), cleared.toByteArray());
                 }
+            }
+        }
+    }
+
+    /// Clears the snapshot's alarms. They name members of the old cluster, and would block the new one's writes.
+    private void clearAlarms(BatchWriter backend) throws IOException {
+        try (var tx = Bolt.view(disk, base.path())) {
+            var alarms = tx.bucket(Bucket.ALARM.bytes());
+            if (alarms == null) {
+                return;
+            }
+            var cursor = alarms.cursor();
+            for (boolean more = cursor.first(); more; more = cursor.next()) {
+                backend.delete(Bucket.ALARM, cursor.key());
+                alarmsCleared++;
             }
         }
     }

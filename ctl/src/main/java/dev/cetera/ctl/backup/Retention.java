@@ -17,36 +17,53 @@ import java.util.function.Consumer;
 public final class Retention {
     private Retention() {}
 
-    /// Deletes the expired files and returns their number.
+    /// Decides whether a snapshot may supersede older files.
+    public interface Check {
+        boolean isIntact(BaseSnapshot snapshot) throws IOException;
+    }
+
+    /// Expired files. The snapshots must be deleted first, so that a crash leaves no snapshot without its log.
+    public record Expired(List<Path> snapshots, List<Path> segments) {}
+
+    /// Deletes the expired files of a directory and returns their number.
     ///
     /// @param warnings receives a message for each damaged snapshot, which cannot supersede older files
     public static int apply(Disk disk, Path directory, Instant cutoff, Consumer<String> warnings) throws IOException {
-        var catalog = Catalog.read(disk, directory);
-        // Stops at the first recent snapshot, in case the clock was set back after it.
-        var expired = catalog.chains().stream()
+        var expired = select(Catalog.read(disk, directory), cutoff, snapshot -> {
+            try {
+                snapshot.check(disk);
+                return true;
+            } catch (CorruptionException e) {
+                warnings.accept(e.getMessage() + "; keeping the files before it");
+                return false;
+            }
+        });
+        delete(disk, directory, expired.snapshots);
+        delete(disk, directory, expired.segments);
+        return expired.snapshots.size() + expired.segments.size();
+    }
+
+    /// Returns the files that have expired.
+    public static Expired select(Catalog catalog, Instant cutoff, Check check) throws IOException {
+        // Stops at the first recent snapshot, in case the clock was set back after it. A time in the future is
+        // wrong, so such a snapshot expires when a later one does.
+        var now = Instant.now();
+        var old = catalog.chains().stream()
                 .flatMap(chain -> chain.snapshots().stream())
-                .takeWhile(snapshot -> !snapshot.time().isAfter(cutoff))
+                .takeWhile(each -> !each.time().isAfter(cutoff) || each.time().isAfter(now))
                 .toList();
-        for (int oldest = expired.size() - 1; oldest >= 0; oldest--) {
-            var kept = expired.get(oldest);
-            var snapshots =
-                    expired.stream().limit(oldest).map(BaseSnapshot::path).toList();
+        for (int oldest = old.size() - 1; oldest >= 0; oldest--) {
+            var kept = old.get(oldest);
+            var snapshots = old.stream().limit(oldest).map(BaseSnapshot::path).toList();
             var segments = segmentsBefore(catalog, kept);
             if (snapshots.isEmpty() && segments.isEmpty()) {
                 break;
             }
-            try {
-                kept.check(disk);
-            } catch (CorruptionException e) {
-                warnings.accept(e.getMessage() + "; keeping the files before it");
-                continue;
+            if (!kept.time().isAfter(cutoff) && check.isIntact(kept)) {
+                return new Expired(snapshots, segments);
             }
-            // Delete snapshots first, so that a crash leaves no snapshot without its log.
-            delete(disk, directory, snapshots);
-            delete(disk, directory, segments);
-            return snapshots.size() + segments.size();
         }
-        return 0;
+        return new Expired(List.of(), List.of());
     }
 
     private static List<Path> segmentsBefore(Catalog catalog, BaseSnapshot kept) {
@@ -69,6 +86,8 @@ public final class Retention {
         for (var file : files) {
             disk.delete(file);
         }
-        disk.syncDirectory(directory);
+        if (!files.isEmpty()) {
+            disk.syncDirectory(directory);
+        }
     }
 }

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -195,6 +196,18 @@ final class BackupWriterTest {
         assertThat(chain(disk).ranges())
                 .containsExactly(new Chain.Range(5, 7, ModelCluster.time(5), ModelCluster.time(7), 1));
         assertThat(disk.list(DIR)).contains("notes.txt");
+    }
+
+    @Test
+    void aSnapshotDatedInTheFutureExpiresWithALaterOneAndSupersedesNothing() throws IOException {
+        var disk = recorded();
+        var second = chain(disk).snapshots().get(1);
+        disk.rename(second.path(), DIR.resolve(FileNames.snapshot(1, 3, Instant.parse("9999-01-01T00:00:00Z"))));
+        assertThat(Retention.apply(disk, DIR, ModelCluster.time(4), warnings::add))
+                .isZero();
+        assertThat(Retention.apply(disk, DIR, ModelCluster.time(5), warnings::add))
+                .isEqualTo(4);
+        assertThat(chain(disk).snapshots()).extracting(BaseSnapshot::revision).containsExactly(5L);
     }
 
     @Test

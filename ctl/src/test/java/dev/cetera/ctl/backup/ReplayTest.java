@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.leasepb.Lease;
 import dev.cetera.bolt.Bolt;
+import dev.cetera.bolt.BoltOptions;
 import dev.cetera.ctl.snapshot.KeyHistory;
+import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.UnsyncedDisk;
 import dev.cetera.schema.Bucket;
@@ -13,7 +15,9 @@ import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -162,6 +166,27 @@ final class ReplayTest {
         assertThat(ttls).isEqualTo(Map.of(2L, 20L, 3L, 600L));
         assertThat(restore(4, COMPACTING).fingerprint()).isEqualTo(result.fingerprint());
         assertThat(restore(4, new Replay.Options(false, 601)).fingerprint()).isNotEqualTo(result.fingerprint());
+    }
+
+    @Test
+    void theAlarmsOfTheSnapshotAreCleared() throws IOException {
+        txn("a=1");
+        var snapshot = snapshot().path();
+        try (var bolt = Bolt.open(disk, snapshot, BoltOptions.DEFAULTS);
+                var tx = bolt.write()) {
+            tx.createBucket(Bucket.ALARM.bytes()).put(new byte[] {8, 1, 16, 1}, new byte[0]);
+            tx.commit();
+        }
+        var bytes = Files.readAllBytes(snapshot);
+        var backend = Arrays.copyOf(bytes, bytes.length / 512 * 512);
+        Files.write(snapshot, backend);
+        Files.write(snapshot, SnapshotFile.sha256().digest(backend), StandardOpenOption.APPEND);
+
+        assertThat(restore(2, COMPACTING).alarmsCleared()).isEqualTo(1);
+        try (var tx = Bolt.view(disk, db)) {
+            assertThat(Objects.requireNonNull(tx.bucket(Bucket.ALARM.bytes())).cursor().first())
+                    .isFalse();
+        }
     }
 
     @Test

@@ -78,9 +78,17 @@ class BackupInteropTest {
         client.kv().put("changed", "0");
         client.kv().put("deleted", "0");
         ok(source, "role add early");
+        ok(source, "role add revoked");
         var backup = evidence.closing(
                 BackupProcess.start(dir, List.of(source), "--hash-interval=100ms", "--max-recv-bytes=600000"));
         backup.awaitRestorable(1, 3);
+        // Go etcd 3.4 is asked for its users and roles, and 3.5 for its auth revision.
+        boolean revoked = release.equals("3.4") || release.equals("3.5");
+        if (revoked) {
+            ok(source, "role delete revoked");
+            Await.await(
+                    "a second snapshot", Cluster.PATIENCE, () -> backup.ok("list").endsWith(", 2\n"));
+        }
 
         long lease = client.lease().grant(Duration.ofSeconds(777)).id();
         client.kv().put(Key.of("leased"), Value.of("1"), PutOption.DEFAULTS.withLease(lease));
@@ -112,7 +120,7 @@ class BackupInteropTest {
         assertThat(revision(after)).isEqualTo(2_000_000_000);
         assertThat(ok(restored, "lease timetolive --keys " + Long.toHexString(lease)))
                 .contains("TTL(777s)", "[leased]");
-        assertThat(ok(restored, "role list")).contains("early");
+        assertThat(ok(restored, "role list")).isEqualTo(revoked ? "early\n" : "early\nrevoked\n");
         assertThat(new CommandLines(restored.endpoint(), dir)
                         .ceteractl(Line.of("get changed --rev=" + target))
                         .err())

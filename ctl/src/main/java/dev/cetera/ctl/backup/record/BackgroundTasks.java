@@ -1,9 +1,7 @@
 package dev.cetera.ctl.backup.record;
 
 import dev.cetera.ctl.backup.BackupException;
-import dev.cetera.ctl.backup.BackupWriter;
-import dev.cetera.ctl.backup.IncomingSnapshot;
-import dev.cetera.ctl.backup.Retention;
+import dev.cetera.ctl.backup.LogWriter;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.disk.IoErrors;
@@ -28,7 +26,7 @@ final class BackgroundTasks implements AutoCloseable {
     private static final int QUEUED_RECORDS = 1024;
 
     private interface LogRecord {
-        void appendTo(BackupWriter writer) throws IOException;
+        void appendTo(LogWriter writer) throws IOException;
     }
 
     private interface Task {
@@ -36,9 +34,12 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     private final RecorderSettings settings;
+    private final Destination destination;
     private final Target target;
     private final MemberConnection member;
     private final int chain;
+    private final SnapshotSchedule schedule;
+    private final AuthFingerprint auth;
     private final LeaseLookups leases;
     private final RecorderMetrics metrics;
     private final BlockingQueue<LogRecord> records = new ArrayBlockingQueue<>(QUEUED_RECORDS);
@@ -54,15 +55,20 @@ final class BackgroundTasks implements AutoCloseable {
 
     BackgroundTasks(
             RecorderSettings settings,
+            Destination destination,
             Target target,
             MemberConnection member,
             int chain,
+            SnapshotSchedule schedule,
             LeaseLookups leases,
             RecorderMetrics metrics) {
         this.settings = settings;
+        this.destination = destination;
         this.target = target;
         this.member = member;
         this.chain = chain;
+        this.schedule = schedule;
+        this.auth = new AuthFingerprint(target, member, settings);
         this.leases = leases;
         this.metrics = metrics;
         this.threads = List.of(thread("backup-maintenance", this::maintain), thread("backup-leases", this::lookUp));
@@ -82,7 +88,7 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     /// Appends the queued records, or rethrows the failure of a background thread.
-    void drainTo(BackupWriter writer) throws IOException {
+    void drainTo(LogWriter writer) throws IOException {
         switch (failure.get()) {
             case null -> {}
             case IOException e -> throw e;
@@ -110,23 +116,28 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     private void maintain() throws IOException, InterruptedException {
-        long snapshotAge = System.currentTimeMillis() - metrics.snapshotMillis();
-        boolean snapshotDue = metrics.snapshotMillis() == 0
-                || Math.abs(snapshotAge) >= settings.snapshotInterval().toMillis();
-        boolean snapshotTaken = snapshotDue && System.nanoTime() - snapshotRetryAt >= 0 && trySnapshot();
+        boolean snapshotTaken = System.nanoTime() - snapshotRetryAt >= 0 && trySnapshot();
         if (System.nanoTime() - hashedAt >= settings.hashInterval().toNanos() && metrics.revision() != hashedRevision) {
             recordHash(metrics.revision());
         }
         if (snapshotTaken || System.nanoTime() - retainedAt >= RETENTION_INTERVAL.toNanos()) {
-            applyRetention(settings);
+            applyRetention(settings, destination);
             retainedAt = System.nanoTime();
         }
         Thread.sleep(TICK);
     }
 
-    /// Returns whether a snapshot was taken. A failure, such as a full disk, does not stop the log.
+    /// Takes a snapshot if one is due, and returns whether it did. A failure, such as a full disk, does not
+    /// stop the log.
     private boolean trySnapshot() throws IOException, InterruptedException {
         try {
+            if (!schedule.isFor(chain)) {
+                schedule.start(chain, destination.newestSnapshot(chain));
+                metrics.snapshotTaken(schedule.newestMillis());
+            }
+            if (!schedule.isDue(System.currentTimeMillis(), auth.recent())) {
+                return false;
+            }
             takeSnapshot();
             snapshotRetryMillis = FIRST_RETRY_MILLIS;
             return true;
@@ -147,7 +158,9 @@ final class BackgroundTasks implements AutoCloseable {
     private void takeSnapshot() throws IOException, InterruptedException {
         leases.forgetRecorded();
         long logged = metrics.revision();
-        try (var file = new IncomingSnapshot(settings.disk(), settings.directory())) {
+        // Read first, so that a change during the download leads to another snapshot.
+        long fingerprint = auth.current();
+        try (var file = destination.newSnapshot()) {
             download(file);
             long revision = file.finish();
             if (revision < logged) {
@@ -156,16 +169,17 @@ final class BackgroundTasks implements AutoCloseable {
             while (metrics.revision() < revision) {
                 Thread.sleep(TICK);
             }
-            var snapshot = file.publish(chain, Instant.ofEpochMilli(System.currentTimeMillis()));
-            metrics.snapshotTaken(snapshot.time().toEpochMilli());
+            var snapshot = file.publish(chain, fingerprint);
+            schedule.taken(new Destination.SnapshotInfo(snapshot.time().toEpochMilli(), fingerprint));
+            metrics.snapshotTaken(schedule.newestMillis());
             settings.info().accept("saved the snapshot of revision " + revision + " as " + snapshot.path());
-            records.put(BackupWriter::rotateSoon);
+            records.put(LogWriter::rotateSoon);
             recordHash(revision);
         }
     }
 
     /// Uses its own connection, so that the watch's events do not queue behind the snapshot.
-    private void download(IncomingSnapshot file) throws IOException, InterruptedException {
+    private void download(Destination.PendingSnapshot file) throws IOException, InterruptedException {
         try (var connection = new MemberConnection(target, settings.timeout());
                 var chunks = connection.snapshot()) {
             for (var chunk = chunks.poll(SNAPSHOT_STALL); chunk != null; chunk = chunks.poll(SNAPSHOT_STALL)) {
@@ -196,13 +210,13 @@ final class BackgroundTasks implements AutoCloseable {
         hashedRevision = revision;
     }
 
-    static void applyRetention(RecorderSettings settings) {
+    static void applyRetention(RecorderSettings settings, Destination destination) {
         if (settings.retention().isZero()) {
             return;
         }
         var cutoff = Instant.now().minus(settings.retention());
         try {
-            int deleted = Retention.apply(settings.disk(), settings.directory(), cutoff, settings.warnings());
+            int deleted = destination.expire(cutoff, settings.warnings());
             if (deleted > 0) {
                 settings.info().accept("expired files deleted: " + deleted);
             }

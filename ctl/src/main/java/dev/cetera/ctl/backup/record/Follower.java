@@ -3,8 +3,8 @@ package dev.cetera.ctl.backup.record;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
-import dev.cetera.ctl.backup.BackupWriter;
 import dev.cetera.ctl.backup.Gap;
+import dev.cetera.ctl.backup.LogWriter;
 import dev.cetera.ctl.backup.Position;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -41,7 +41,7 @@ final class Follower {
     private record Probe(long millis, long revision) {}
 
     private final RevisionReader member;
-    private final BackupWriter writer;
+    private final LogWriter writer;
     private final InstantSource clock;
     private final RecorderMetrics metrics;
     private final LongConsumer leases;
@@ -68,7 +68,7 @@ final class Follower {
 
     private Follower(
             RevisionReader member,
-            BackupWriter writer,
+            LogWriter writer,
             InstantSource clock,
             RecorderMetrics metrics,
             LongConsumer leases) {
@@ -91,7 +91,7 @@ final class Follower {
     /// @param leases receives the lease ID of each put that has one
     static Follower attach(
             RevisionReader member,
-            BackupWriter writer,
+            LogWriter writer,
             InstantSource clock,
             RecorderMetrics metrics,
             LongConsumer leases)
@@ -114,7 +114,7 @@ final class Follower {
         return new Follower(member, writer, clock, metrics, leases);
     }
 
-    private static @Nullable Gap gapSinceCommit(RevisionReader member, BackupWriter writer) {
+    private static @Nullable Gap gapSinceCommit(RevisionReader member, LogWriter writer) {
         var end = writer.committed().end();
         var head = member.head();
         if (head.clusterId() != writer.committed().clusterId()) {

@@ -21,6 +21,7 @@ import dev.cetera.ctl.rpc.ResponseStream;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
+import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -113,6 +114,11 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /// Makes a short, idempotent call.
+    <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+        return rpc.call(method, request, RetryPolicy.ALWAYS, timeout);
     }
 
     private static <T> Optional<T> unlessCompacted(Supplier<T> call) {

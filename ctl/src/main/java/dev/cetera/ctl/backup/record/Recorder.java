@@ -2,11 +2,13 @@ package dev.cetera.ctl.backup.record;
 
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.ctl.backup.BackupWriter;
-import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.Gap;
+import dev.cetera.ctl.backup.LogWriter;
 import dev.cetera.ctl.rpc.ResponseStream;
 import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.disk.Disk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -46,6 +48,7 @@ public final class Recorder {
 
     private final RecorderSettings settings;
     private final RecorderMetrics metrics;
+    private final SnapshotSchedule schedule;
     private final LeaseLookups leases = new LeaseLookups();
     private final CountDownLatch stopped = new CountDownLatch(1);
     private boolean everAttached;
@@ -55,6 +58,7 @@ public final class Recorder {
     public Recorder(RecorderSettings settings, RecorderMetrics metrics) {
         this.settings = settings;
         this.metrics = metrics;
+        this.schedule = new SnapshotSchedule(settings.snapshotInterval());
     }
 
     /// Makes [#run] commit what it has received, and return.
@@ -62,40 +66,38 @@ public final class Recorder {
         stopped.countDown();
     }
 
-    /// Records until it is stopped.
+    /// Records into a directory until it is stopped.
     ///
     /// @throws UnavailableException if all endpoints fail before the first success, which suggests wrong settings
     /// @throws IOException if the directory cannot be written
-    public void run() throws IOException, InterruptedException {
-        try (var writer = BackupWriter.open(settings.disk(), settings.directory(), settings.warnings())) {
+    public void run(Disk disk, Path directory) throws IOException, InterruptedException {
+        try (var destination =
+                new DirectoryDestination(disk, directory, BackupWriter.open(disk, directory, settings.warnings()))) {
             // Apply retention before writing anything, in case the disk is full.
-            BackgroundTasks.applyRetention(settings);
-            if (writer.gap() == null) {
-                var end = writer.committed().end();
-                chain = writer.committed().chain();
-                metrics.committed(end.revision(), end.completeMillis());
-                metrics.snapshotTaken(newestSnapshotMillis());
-            }
-            followAnyMember(writer);
+            BackgroundTasks.applyRetention(settings, destination);
+            resume(destination.log());
+            schedule.start(chain, destination.newestSnapshot(chain));
+            metrics.snapshotTaken(schedule.newestMillis());
+            followAnyMember(destination);
         }
     }
 
-    private long newestSnapshotMillis() throws IOException {
-        var snapshots = Catalog.read(settings.disk(), settings.directory())
-                .chains()
-                .getLast()
-                .snapshots();
-        return snapshots.isEmpty() ? 0 : snapshots.getLast().time().toEpochMilli();
+    private void resume(LogWriter writer) {
+        if (writer.gap() == null) {
+            var end = writer.committed().end();
+            chain = writer.committed().chain();
+            metrics.committed(end.revision(), end.completeMillis());
+        }
     }
 
-    private void followAnyMember(BackupWriter writer) throws IOException, InterruptedException {
+    private void followAnyMember(Destination destination) throws IOException, InterruptedException {
         var endpoints = settings.cluster().endpoints();
         long pauseMillis = FIRST_PAUSE_MILLIS;
         for (int next = 0; ; next = (next + 1) % endpoints.size()) {
             var endpoint = endpoints.get(next);
             long startNanos = System.nanoTime();
             try {
-                follow(endpoint, writer);
+                follow(endpoint, destination);
             } catch (RpcException | UnavailableException | Follower.GapException e) {
                 var problem = "cannot follow " + endpoint + ": " + e.getMessage();
                 if (!everAttached && next == endpoints.size() - 1) {
@@ -112,7 +114,8 @@ public final class Recorder {
         }
     }
 
-    private void follow(String endpoint, BackupWriter writer) throws IOException, InterruptedException {
+    private void follow(String endpoint, Destination destination) throws IOException, InterruptedException {
+        var writer = destination.log();
         var target = settings.cluster().at(List.of(endpoint));
         var limited = fragments ? target : target.limitedTo(WHOLE_RESPONSE_BYTES);
         try (var member = new MemberConnection(limited, settings.timeout())) {
@@ -122,8 +125,9 @@ public final class Recorder {
             announce(endpoint, writer);
             boolean reachable = false;
             try (var watch = member.watch(follower.revision(), fragments);
-                    var tasks = new BackgroundTasks(settings, target, member, chain, leases, metrics)) {
-                var canceled = receive(watch, follower, tasks, writer);
+                    var tasks = new BackgroundTasks(
+                            settings, destination, target, member, chain, schedule, leases, metrics)) {
+                var canceled = receive(watch, follower, tasks, destination);
                 reachable = true;
                 if (!canceled.isEmpty()) {
                     throw new UnavailableException(canceled);
@@ -138,7 +142,7 @@ public final class Recorder {
         }
     }
 
-    private void announce(String endpoint, BackupWriter writer) {
+    private void announce(String endpoint, LogWriter writer) {
         var header = writer.committed();
         if (header.chain() != chain) {
             chain = header.chain();
@@ -158,7 +162,7 @@ public final class Recorder {
     /// Receives watch responses. Returns why the member canceled the watch, or an empty string if the recorder was
     /// stopped.
     private String receive(
-            ResponseStream<WatchResponse> watch, Follower follower, BackgroundTasks tasks, BackupWriter writer)
+            ResponseStream<WatchResponse> watch, Follower follower, BackgroundTasks tasks, Destination destination)
             throws IOException, InterruptedException {
         long progressed = System.nanoTime();
         while (stopped.getCount() > 0) {
@@ -166,7 +170,7 @@ public final class Recorder {
             try {
                 received = watch.poll(POLL);
             } finally {
-                tasks.drainTo(writer);
+                tasks.drainTo(destination.log());
             }
             if (received != null) {
                 var response = received.message();

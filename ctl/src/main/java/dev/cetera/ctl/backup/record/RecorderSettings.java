@@ -1,8 +1,6 @@
 package dev.cetera.ctl.backup.record;
 
 import dev.cetera.ctl.rpc.Target;
-import dev.cetera.disk.Disk;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -15,8 +13,6 @@ import java.util.function.Consumer;
 public record RecorderSettings(
         Target cluster,
         Duration timeout,
-        Disk disk,
-        Path directory,
         Duration snapshotInterval,
         Duration hashInterval,
         Duration retention,

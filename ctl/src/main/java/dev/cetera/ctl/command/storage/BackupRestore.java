@@ -127,6 +127,9 @@ final class BackupRestore {
         }
         report.add(
                 "Users and roles are those of the snapshot of " + result.base().time() + ".");
+        if (result.alarmsCleared() > 0) {
+            report.add("Cleared " + count(result.alarmsCleared(), "alarm", "s") + " of that snapshot.");
+        }
         if (result.unknownTtls() > 0) {
             report.add("Gave " + count(result.unknownTtls(), "lease", "s") + " without a recorded TTL one of "
                     + unknownTtl.toSeconds() + " s.");

@@ -33,11 +33,12 @@ final class BackupRun {
         if (!session.flags().text("listen-metrics").isEmpty()) {
             serve(session, metrics);
         }
+        var directory = Path.of(session.flags().text("to"));
         var recorder = new Recorder(settings, metrics);
         var done = new CompletableFuture<Recorder>();
         Thread.ofPlatform().name("backup").start(() -> {
             try {
-                recorder.run();
+                recorder.run(Disk.real(), directory);
                 done.complete(recorder);
             } catch (Throwable e) { // the command must not outlive its recorder
                 done.completeExceptionally(e);
@@ -77,8 +78,6 @@ final class BackupRun {
         return new RecorderSettings(
                 cluster,
                 session.timeout(),
-                Disk.real(),
-                Path.of(flags.text("to")),
                 flags.duration("snapshot-interval"),
                 flags.duration("hash-interval"),
                 flags.duration("retention"),

@@ -1,0 +1,37 @@
+package dev.cetera.ctl.backup.record;
+
+import dev.cetera.ctl.backup.BaseSnapshot;
+import dev.cetera.ctl.backup.LogWriter;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Where a [Recorder] writes while it is active. [#log] belongs to the recorder's thread; the snapshots and retention
+/// belong to the maintenance thread.
+interface Destination extends Closeable {
+    /// When a snapshot was added, and the [auth fingerprint][AuthFingerprint] from just before it.
+    record SnapshotInfo(long millis, long auth) {}
+
+    /// A snapshot that is being received. Closing it before [#publish] leaves nothing behind.
+    interface PendingSnapshot extends Closeable {
+        void write(ByteBuffer bytes) throws IOException;
+
+        /// Verifies the snapshot and returns its revision.
+        long finish() throws IOException;
+
+        /// Adds the snapshot to a chain, whose log must be committed up to its revision.
+        BaseSnapshot publish(int chain, long auth) throws IOException, InterruptedException;
+    }
+
+    LogWriter log();
+
+    Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException;
+
+    PendingSnapshot newSnapshot() throws IOException;
+
+    /// Applies [Retention] and returns the number of deleted files.
+    int expire(Instant cutoff, Consumer<String> warnings) throws IOException;
+}

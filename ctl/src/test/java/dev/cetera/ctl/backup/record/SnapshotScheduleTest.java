@@ -1,0 +1,35 @@
+package dev.cetera.ctl.backup.record;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+final class SnapshotScheduleTest {
+    private static final long HOUR = 3_600_000;
+
+    private final SnapshotSchedule schedule = new SnapshotSchedule(Duration.ofHours(1));
+
+    @Test
+    void aSnapshotIsDueAtTheStartAfterTheIntervalAndAfterAKnownAuthChange() {
+        assertThat(schedule.isDue(HOUR, 0)).isTrue();
+        schedule.taken(new Destination.SnapshotInfo(HOUR, 7));
+        assertThat(schedule.isDue(2 * HOUR - 1, 7)).isFalse();
+        assertThat(schedule.isDue(2 * HOUR - 1, AuthFingerprint.UNKNOWN)).isFalse();
+        assertThat(schedule.isDue(HOUR, 8)).isTrue();
+        assertThat(schedule.isDue(2 * HOUR, 7)).isTrue();
+    }
+
+    @Test
+    void constantAuthChangesCauseABoundedNumberOfSnapshots() {
+        int taken = 0;
+        for (long now = HOUR; now < 11 * HOUR; now += 5_000) {
+            if (schedule.isDue(now, now)) {
+                schedule.taken(new Destination.SnapshotInfo(now, now));
+                taken++;
+            }
+        }
+        int bound = 1 + SnapshotSchedule.BURST + 10 * SnapshotSchedule.PER_INTERVAL;
+        assertThat(taken).isBetween(bound - 1, bound);
+    }
+}
