@@ -105,6 +105,31 @@ final class BackupFormatTest {
     }
 
     @Test
+    void itsChangesAreListed() throws IOException {
+        assertThat(backup("log").out().replaceAll("2026-\\S+ ", "")).isEqualTo("""
+                1, 4, PUT, "leased"
+                1, 5, PUT, "a"
+                1, 5, DELETE, "b"
+                1, 5, PUT, "c"
+                1, 6, DELETE, "a"
+                1, 6, DELETE, "c"
+                1, 6, DELETE, "leased"
+                1, 7, PUT, "d"
+                2, 10, PUT, "e"
+                """);
+        assertThat(backup("log --prefix=le --rev=5 -w json").out())
+                .matches("\\{\"chain\":1,\"revision\":6,\"time\":\"2026.*Z\",\"type\":\"DELETE\",\"key\":\"bGVhc2Vk\"}\n");
+        assertThat(backup("log --since=2026-12-26T13:20:02Z --chain=1").out().lines())
+                .hasSize(4);
+
+        Files.write(log, Arrays.copyOf(Files.readAllBytes(log), 450));
+        var damaged = backup("log");
+        assertThat(damaged.code()).isEqualTo(3);
+        assertThat(damaged.err()).contains(log.toString());
+        assertThat(damaged.out().lines()).hasSize(5);
+    }
+
+    @Test
     void withoutABumpRevisionAndHistoryStay() throws IOException {
         assertThat(backup("restore --to-revision=5 --bump-revision=0").err()).contains("revisions up to 10");
         try (var tx = Bolt.view(Disk.real(), db)) {
@@ -142,6 +167,10 @@ final class BackupFormatTest {
         "restore --to-revision=8, 3, 3 to 7 in chain 1",
         "restore --to-revision=5 --chain=3, 3, no restorable chain 3",
         "restore --to-time=2027-01-01T00:00:00Z, 3, use --to-revision 10",
+        "log --chain=3, 3, has no chain 3",
+        "log --since=today, 128, RFC 3339",
+        "revert --to-revision=5, 128, --prefix that is not empty",
+        "revert --prefix=a, 128, either --to-revision or --to-time",
         "list extra, 128, takes no arguments"
     })
     void badInputIsRefusedAndLeavesNothing(String words, int code, String message) {

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 /// The contents of a backup directory, from its file names and segment headers. Reading it takes no lock and is safe
 /// while a recorder runs. Immutable.
 ///
+/// @param location the directory or URL, for messages
 /// @param chains oldest first
-public record Catalog(Path directory, List<Chain> chains) {
+public record Catalog(String location, List<Chain> chains) {
     public Catalog {
         chains = List.copyOf(chains);
     }
@@ -53,9 +54,9 @@ public record Catalog(Path directory, List<Chain> chains) {
         for (int number : numbers) {
             var log = segments.computeIfAbsent(number, _ -> new ArrayList<>());
             addNewSegments(disk, directory, number, log);
-            chains.add(new Chain(directory, number, snapshots.getOrDefault(number, List.of()), log));
+            chains.add(new Chain(directory.toString(), number, snapshots.getOrDefault(number, List.of()), log));
         }
-        return new Catalog(directory, chains);
+        return new Catalog(directory.toString(), chains);
     }
 
     /// Adds the segments that a running recorder created after the directory was listed.
@@ -77,7 +78,7 @@ public record Catalog(Path directory, List<Chain> chains) {
     public List<Chain> restorable() throws BackupException {
         var found = chains.stream().filter(each -> !each.snapshots().isEmpty()).toList();
         if (found.isEmpty()) {
-            throw new BackupException(directory
+            throw new BackupException(location
                     + (chains.isEmpty() ? " holds no backup" : " holds no complete snapshot to restore from"));
         }
         return found;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param snapshots by revision, then by time
 /// @param segments by revision
-public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, List<Segment> segments) {
+public record Chain(String location, int number, List<BaseSnapshot> snapshots, List<Segment> segments) {
     /// A range of revisions that are restorable according to the file names and segment headers.
     public record Range(long firstRevision, long lastRevision, Instant firstTime, Instant lastTime, int snapshots) {}
 
@@ -152,8 +152,8 @@ public record Chain(Path directory, int number, List<BaseSnapshot> snapshots, Li
     DamagedLogException missingAfter(long revision) {
         boolean nameKnown = segments.stream().anyMatch(each -> each.lastRevision() == revision);
         var which = nameKnown
-                ? directory.resolve(FileNames.segment(number, revision)).toString()
-                : "revision " + (revision + 1) + " of chain " + number + " in " + directory;
+                ? Path.of(location, FileNames.segment(number, revision)).toString()
+                : "revision " + (revision + 1) + " of chain " + number + " in " + location;
         return new DamagedLogException("missing log segment (" + which + ")", revision);
     }
 }

@@ -3,6 +3,7 @@ package dev.cetera.ctl.backup;
 import dev.cetera.api.leasepb.Lease;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
+import dev.cetera.ctl.snapshot.ScratchFile;
 import dev.cetera.ctl.snapshot.ScratchTable;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.disk.CorruptionException;
@@ -68,6 +69,22 @@ public final class Replay {
             throw new CorruptionException(file, -1, "the copy of " + base.path() + " is damaged: " + e.getMessage());
         }
         return new Replay(disk, point, base, options).apply(file);
+    }
+
+    /// Passes the encoded key-value of each key that exists at a point to `keys`, without building a backend.
+    ///
+    /// @param scratch a directory for temporary files
+    public static void keys(
+            Disk disk, RestorePoint point, Path scratch, Consumer<String> warnings, ScratchFile.Visitor keys)
+            throws IOException {
+        try (var history = new History(disk, point.chain(), intactBase(disk, point, warnings), scratch)) {
+            history.advanceTo(point.revision());
+            history.scan(point.revision(), row -> {
+                if (row.value().length > 0 && history.isLive(row)) {
+                    keys.accept(row.value());
+                }
+            });
+        }
     }
 
     private static BaseSnapshot intactBase(Disk disk, RestorePoint point, Consumer<String> warnings)

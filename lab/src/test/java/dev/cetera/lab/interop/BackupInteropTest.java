@@ -217,8 +217,10 @@ class BackupInteropTest {
         api.awaitReady();
         cluster.eventually("the default namespace exists", () -> create(api, "first") == 201);
         assertThat(create(api, "second")).isEqualTo(201);
+        assertThat(items(api.get(CONFIG_MAPS))).contains("\"first\"", "\"second\"");
+
+        revertADeletedPrefix(member, String.join(" ", files), api, backup);
         var before = items(api.get(CONFIG_MAPS));
-        assertThat(before).contains("\"first\"", "\"second\"");
 
         var deletion = Pattern.compile("\"revision\":(\\d+)")
                 .matcher(ok(member, String.join(" ", files) + " del --prefix /registry/configmaps/ -w json"));
@@ -242,6 +244,29 @@ class BackupInteropTest {
         backup.awaitRestorable(2, 2_000_000_001);
         assertThat(backup.ok("list")).contains("the cluster ID changed");
         assertThat(backup.ok("verify")).contains("chain 1: ok", "chain 2: ok");
+    }
+
+    /// Deletes the namespace's objects and compacts, then finds the moment with `log` and undoes it with `revert`.
+    private void revertADeletedPrefix(Member member, String tls, ApiServer api, BackupProcess backup) throws Exception {
+        var prefix = " --prefix /registry/configmaps/default/";
+        var objects = withoutVersions(items(api.get(CONFIG_MAPS)));
+        ok(member, tls + " del" + prefix);
+        Await.await("the log has the deletes", Cluster.PATIENCE, () -> backup.ok("log" + prefix)
+                .contains("DELETE"));
+        long accident = Long.parseLong(backup.ok("log" + prefix).lines().toList().getLast().split(", ", -1)[1]);
+        ok(member, tls + " compaction " + accident);
+        assertThat(api.get(CONFIG_MAPS)).doesNotContain("\"first\"");
+
+        var from = " --from=" + evidence.directory().resolve("backups");
+        assertThat(ok(member, tls + " backup revert --yes --to-revision=" + (accident - 1) + from + prefix))
+                .endsWith("Reverted 2 keys.\n");
+        Await.await("the watch cache has the objects", Cluster.PATIENCE, () -> withoutVersions(
+                        items(api.get(CONFIG_MAPS + "?resourceVersion=0")))
+                .equals(objects));
+    }
+
+    private static String withoutVersions(String json) {
+        return json.replaceAll("\"resourceVersion\": *\"\\d+\"", "");
     }
 
     private static int create(ApiServer api, String name) throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import dev.cetera.ctl.session.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,10 +69,14 @@ final class CommandLines {
     }
 
     Result ceteractl(Map<String, String> environment, Line line) {
+        return ceteractl(environment, line, new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)));
+    }
+
+    Result ceteractl(Map<String, String> environment, Line line, InputStream in) {
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         var terminal = new Terminal(
-                new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)),
+                in,
                 new PrintStream(out, false, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 environment,

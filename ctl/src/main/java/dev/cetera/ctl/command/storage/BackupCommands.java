@@ -61,7 +61,31 @@ public final class BackupCommands {
                                     Flag.duration(
                                             "unknown-lease-ttl",
                                             "10m",
-                                            "TTL for leases whose own was not recorded")))));
+                                            "TTL for leases whose own was not recorded"))),
+                    Command.<Session>of(
+                                    "log --from <directory> [--prefix <prefix>] [options]",
+                                    "Lists the recorded changes with their revisions and times",
+                                    session -> BackupLog.run(session),
+                                    FROM,
+                                    Flag.text("prefix", "", "list only keys that start with this"),
+                                    Flag.number("rev", 0, "the first revision to list"),
+                                    Flag.text("since", "", "list only what was received from this RFC 3339 time on"),
+                                    Flag.number("chain", 0, "list only this chain"))
+                            .telling("""
+                                    The simple output format has a line of comma-separated fields for each change:
+                                    chain, revision, time, PUT or DELETE, quoted key.
+                                    """),
+                    Command.of(
+                            "revert --prefix <prefix> (--to-revision <revision> | --to-time <time>) [options]",
+                            "Returns a prefix of the live cluster to a past moment",
+                            session -> BackupRevert.run(session),
+                            Flag.text("from", "", "the backup directory; the cluster's own history if omitted"),
+                            Flag.text("prefix", "", "revert the keys that start with this"),
+                            Flag.number("to-revision", 0, "the revision to return to"),
+                            Flag.text("to-time", "", "return to what was received by this RFC 3339 time"),
+                            Flag.number("chain", 0, "the chain to read, if several have the revision"),
+                            Flag.bool("dry-run", false, "only show what would be created, changed and deleted"),
+                            Flag.bool("yes", false, "do not ask for confirmation"))));
 
     private BackupCommands() {}
 }

@@ -1,6 +1,5 @@
 package dev.cetera.ctl.command.storage;
 
-import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.Chain;
 import dev.cetera.ctl.backup.Gap;
@@ -11,16 +10,13 @@ import dev.cetera.ctl.print.Table;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.disk.Disk;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 
-/// The `backup list` and `backup verify` commands, which only read a backup directory.
+/// The `backup list` and `backup verify` commands, which only read a backup.
 final class BackupInspection {
     private static final int VERIFY_ATTEMPTS = 3;
     private static final List<String> RANGE_COLUMNS = List.of(
@@ -37,27 +33,8 @@ final class BackupInspection {
 
     private BackupInspection() {}
 
-    /// Reads the catalog of `--from`, which must have a restorable chain.
-    static Catalog catalog(Session session) throws CommandException, IOException {
-        var command = "backup " + session.line().command().name();
-        var from = session.flags().text("from");
-        session.needs(session.words().isEmpty(), command + " takes no arguments; name the directory with --from");
-        session.needs(!from.isEmpty(), command + " requires --from");
-        var _ = session.format();
-        try {
-            if (!Files.isDirectory(Path.of(from))) {
-                throw new BackupException(from + " is not a directory");
-            }
-            var catalog = Catalog.read(Disk.real(), Path.of(from));
-            var _ = catalog.restorable();
-            return catalog;
-        } catch (BackupException e) {
-            throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
-        }
-    }
-
     static void list(Session session) throws CommandException, IOException {
-        var catalog = catalog(session);
+        var catalog = BackupSource.open(session).catalog();
         var rows = new ArrayList<List<String>>();
         var json = new StringJoiner(",", "[", "]");
         for (var chain : catalog.restorable()) {
@@ -119,7 +96,7 @@ final class BackupInspection {
     static void verify(Session session) throws CommandException, IOException {
         for (int attempt = 1; ; attempt++) {
             try {
-                verify(session, catalog(session));
+                verify(session, BackupSource.open(session));
                 return;
             } catch (NoSuchFileException e) {
                 if (attempt == VERIFY_ATTEMPTS) {
@@ -129,13 +106,14 @@ final class BackupInspection {
         }
     }
 
-    private static void verify(Session session, Catalog catalog) throws CommandException, IOException {
+    private static void verify(Session session, BackupSource source) throws CommandException, IOException {
+        var catalog = source.catalog();
         var scratch = session.terminal().temporaryDirectory();
         var lines = new ArrayList<String>();
         var json = new StringJoiner(",", "[", "]");
         int problems = 0;
         for (var chain : catalog.restorable()) {
-            var result = Verification.of(Disk.real(), chain, scratch);
+            var result = Verification.of(source.disk(), chain, scratch);
             lines.add(summary(result));
             result.problems().forEach(problem -> lines.add("  " + problem));
             json.add(json(result));

@@ -3,7 +3,6 @@ package dev.cetera.ctl.command.storage;
 import static dev.cetera.ctl.command.storage.BackupInspection.count;
 
 import dev.cetera.ctl.backup.BackupException;
-import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.DamagedLogException;
 import dev.cetera.ctl.backup.Replay;
 import dev.cetera.ctl.backup.RestorePoint;
@@ -11,17 +10,11 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.disk.Disk;
-import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// The `backup restore` command. Confined to the thread that runs it.
 ///
@@ -48,14 +41,14 @@ final class BackupRestore {
     }
 
     private void restore() throws CommandException, IOException, InterruptedException {
+        var moment = BackupMoment.of(session);
         checkFlags();
-        var time = time();
-        var catalog = BackupInspection.catalog(session);
+        var source = BackupSource.open(session);
         var destination = RestoreDestination.of(session);
         var _ = InterruptibleWait.interruptibly(() -> {
             try {
-                var point = point(catalog, time);
-                destination.restore(snap -> replay(point, catalog.highestRevision(), snap));
+                var point = moment.in(source.disk(), source.catalog());
+                destination.restore(snap -> replay(source, point, snap));
                 return point;
             } catch (DamagedLogException e) {
                 throw new CommandException(
@@ -75,10 +68,6 @@ final class BackupRestore {
 
     private void checkFlags() throws CommandException {
         var flags = session.flags();
-        session.needs(
-                flags.isGiven("to-revision") != flags.isGiven("to-time"),
-                "backup restore requires either --to-revision or --to-time");
-        session.needs(flags.isGiven("to-time") || flags.number("to-revision") > 0, "--to-revision must be positive");
         session.needs(bump >= 0 && bump <= MAX_BUMP, "--bump-revision must be between 0 and " + MAX_BUMP);
         session.needs(
                 !flags.isGiven("mark-compacted") || (bump > 0) == flags.is("mark-compacted"),
@@ -86,36 +75,12 @@ final class BackupRestore {
         session.needs(unknownTtl.toSeconds() > 0, "--unknown-lease-ttl must be at least 1s");
     }
 
-    private @Nullable Instant time() throws CommandException {
-        var text = session.flags().text("to-time");
-        try {
-            return session.flags().isGiven("to-time")
-                    ? OffsetDateTime.parse(text.replace(' ', 'T')).toInstant()
-                    : null;
-        } catch (DateTimeParseException e) {
-            throw CommandException.badArguments("--to-time " + GoStrconv.quote(text)
-                    + ": expected an RFC 3339 time with a zone, such as 2026-01-31T09:30:00Z");
-        }
-    }
-
-    private RestorePoint point(Catalog catalog, @Nullable Instant time) throws IOException {
-        long number = session.flags().number("chain");
-        var chains = catalog.restorable().stream()
-                .filter(chain -> number == 0 || chain.number() == number)
-                .toList();
-        if (chains.isEmpty()) {
-            throw new BackupException(catalog.directory() + " has no restorable chain " + number);
-        }
-        return time == null
-                ? RestorePoint.atRevision(chains, session.flags().number("to-revision"))
-                : RestorePoint.atTime(Disk.real(), chains, time);
-    }
-
-    private RestoreDestination.Backend replay(RestorePoint point, long highest, Path snap) throws IOException {
+    private RestoreDestination.Backend replay(BackupSource source, RestorePoint point, Path snap) throws IOException {
+        long highest = source.catalog().highestRevision();
         // A multiple of the bump, so that members agree on it while a running recorder raises the highest revision.
         long revision = bump == 0 ? point.revision() : (highest / bump + 2) * bump;
         var result = Replay.to(
-                Disk.real(),
+                source.disk(),
                 point,
                 snap.resolve("db"),
                 new Replay.Options(bump == 0, unknownTtl.toSeconds()),

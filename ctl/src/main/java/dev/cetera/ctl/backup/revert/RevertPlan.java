@@ -1,0 +1,116 @@
+package dev.cetera.ctl.backup.revert;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.ctl.snapshot.ScratchFile;
+import dev.cetera.ctl.snapshot.ScratchTable;
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.Map;
+
+/// The steps that return a prefix to its past keys. The caller [adds][#addPast] those keys, then [compares][#compare]
+/// them with the cluster once. Keys and steps are kept outside the heap. Confined to one thread.
+public final class RevertPlan implements Closeable {
+    private static final long COMPARED = -1;
+    private static final long LEASE_EXISTS = 1;
+    private static final long LEASE_ENDED = 2;
+
+    /// Receives the steps in order.
+    public interface Visitor {
+        void accept(Step step) throws IOException;
+    }
+
+    private final LivePrefix cluster;
+    private final ScratchFile past;
+
+    /// For each past key, 1 more than its offset in `past`, or [#COMPARED].
+    private final ScratchTable index;
+
+    private final ScratchTable leases;
+    private final ScratchFile steps;
+    private final Map<Step.Action, Long> counts = new EnumMap<>(Step.Action.class);
+
+    /// Creates an empty plan.
+    ///
+    /// @param scratch a directory for temporary files
+    public RevertPlan(LivePrefix cluster, Path scratch) {
+        this.cluster = cluster;
+        this.past = new ScratchFile(scratch);
+        this.index = new ScratchTable(scratch);
+        this.leases = new ScratchTable(scratch);
+        this.steps = new ScratchFile(scratch);
+    }
+
+    public void addPast(KeyValue keyValue) throws IOException {
+        var _ = index.put(keyValue.getKey().toByteArray(), past.add(keyValue.toByteArray()) + 1);
+    }
+
+    public void compare() throws IOException {
+        cluster.scan(0, live -> {
+            var key = live.getKey().toByteArray();
+            long position = index.get(key);
+            if (position == 0) {
+                add(Step.Action.DELETE, KeyValue.newBuilder().setKey(live.getKey()).build(), live.getModRevision());
+                return;
+            }
+            var _ = index.put(key, COMPARED);
+            var old = KeyValue.parseFrom(past.get(position - 1));
+            if (!Step.isSame(old, live)) {
+                add(Step.Action.CHANGE, old, live.getModRevision());
+            }
+        });
+        past.forEach(row -> {
+            var old = KeyValue.parseFrom(row);
+            if (index.get(old.getKey().toByteArray()) != COMPARED) {
+                add(Step.Action.CREATE, old, 0);
+            }
+        });
+    }
+
+    public long count(Step.Action action) {
+        return counts.getOrDefault(action, 0L);
+    }
+
+    public void forEach(Visitor visitor) throws IOException {
+        steps.forEach(record -> {
+            var in = CodedInputStream.newInstance(record);
+            var action = Step.Action.valueOf(in.readString());
+            long modRevision = in.readInt64();
+            visitor.accept(new Step(action, KeyValue.parseFrom(in), modRevision));
+        });
+    }
+
+    private void add(Step.Action wanted, KeyValue old, long modRevision) throws IOException {
+        var action = old.getLease() == 0 || exists(old.getLease()) ? wanted : Step.Action.SKIP;
+        var record = new ByteArrayOutputStream();
+        var out = CodedOutputStream.newInstance(record);
+        out.writeStringNoTag(action.name());
+        out.writeInt64NoTag(modRevision);
+        old.writeTo(out);
+        out.flush();
+        var _ = steps.add(record.toByteArray());
+        counts.merge(action, 1L, Long::sum);
+    }
+
+    private boolean exists(long lease) throws IOException {
+        var key = ByteBuffer.allocate(Long.BYTES).putLong(lease).array();
+        if (leases.get(key) == 0) {
+            var _ = leases.put(key, cluster.hasLease(lease) ? LEASE_EXISTS : LEASE_ENDED);
+        }
+        return leases.get(key) == LEASE_EXISTS;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (past;
+                index;
+                leases) {
+            steps.close();
+        }
+    }
+}

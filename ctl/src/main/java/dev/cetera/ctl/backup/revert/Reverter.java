@@ -1,0 +1,144 @@
+package dev.cetera.ctl.backup.revert;
+
+import dev.cetera.api.etcdserverpb.Compare;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.ctl.rpc.RpcException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Carries out the steps of a [RevertPlan] in batches. Each transaction requires that its keys are unchanged since the
+/// plan, so it never overwrites a concurrent write, and can be sent again after a timeout. A batch that fails is
+/// halved until the keys that cause the failure are alone. Confined to one thread.
+public final class Reverter {
+    /// Half of etcd's default for `--max-txn-ops`, and a third of that for `--max-request-bytes`.
+    private static final int BATCH_STEPS = 64;
+
+    private static final int BATCH_BYTES = 512 << 10;
+
+    /// Why a step was not carried out.
+    public enum Obstacle {
+        /// The key was written after the plan.
+        CHANGED,
+        LEASE_ENDED,
+        /// The transaction exceeds the cluster's request limit.
+        TOO_LARGE
+    }
+
+    private final LivePrefix cluster;
+    private final BiConsumer<Step, Obstacle> obstacles;
+    private final List<Step> batch = new ArrayList<>();
+    private int batchBytes;
+    private long reverted;
+    private long failed;
+
+    public Reverter(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacles) {
+        this.cluster = cluster;
+        this.obstacles = obstacles;
+    }
+
+    /// Carries out a plan.
+    ///
+    /// @throws RpcException if the cluster fails, in which case some steps may be done
+    public void apply(RevertPlan plan) throws IOException {
+        plan.forEach(step -> {
+            if (step.action() != Step.Action.SKIP) {
+                int bytes = step.past().getSerializedSize() + step.past().getKey().size();
+                if (batch.size() == BATCH_STEPS || batchBytes + bytes > BATCH_BYTES) {
+                    flush();
+                }
+                batch.add(step);
+                batchBytes += bytes;
+            }
+        });
+        flush();
+    }
+
+    /// Returns the number of keys that are known to have their past state.
+    public long reverted() {
+        return reverted;
+    }
+
+    /// Returns the number of keys that were changed meanwhile or are too large.
+    public long failed() {
+        return failed;
+    }
+
+    private void flush() {
+        if (!batch.isEmpty()) {
+            commit(batch);
+        }
+        batch.clear();
+        batchBytes = 0;
+    }
+
+    private void commit(List<Step> steps) {
+        var obstacle = attempt(steps);
+        if (obstacle == null) {
+            reverted += steps.size();
+        } else if (steps.size() > 1) {
+            commit(steps.subList(0, steps.size() / 2));
+            commit(steps.subList(steps.size() / 2, steps.size()));
+        } else {
+            failed += obstacle == Obstacle.LEASE_ENDED ? 0 : 1;
+            obstacles.accept(steps.getFirst(), obstacle);
+        }
+    }
+
+    private @Nullable Obstacle attempt(List<Step> steps) {
+        var txn = TxnRequest.newBuilder();
+        for (var step : steps) {
+            txn.addCompare(Compare.newBuilder()
+                    .setKey(step.past().getKey())
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setModRevision(step.modRevision()));
+            txn.addSuccess(write(step));
+        }
+        if (steps.size() == 1) {
+            var read = RangeRequest.newBuilder().setKey(steps.getFirst().past().getKey());
+            txn.addFailure(RequestOp.newBuilder().setRequestRange(read));
+        }
+        try {
+            var response = cluster.commit(txn.build());
+            boolean done = response.getSucceeded()
+                    || (steps.size() == 1
+                            && isDone(steps.getFirst(), response.getResponses(0).getResponseRange()));
+            return done ? null : Obstacle.CHANGED;
+        } catch (RpcException e) {
+            if (LivePrefix.isLeaseNotFound(e)) {
+                return Obstacle.LEASE_ENDED;
+            }
+            if (LivePrefix.isTooLarge(e)) {
+                return Obstacle.TOO_LARGE;
+            }
+            throw e;
+        }
+    }
+
+    /// Whether the key has its past state anyway, as after an attempt whose response was lost.
+    private static boolean isDone(Step step, RangeResponse live) {
+        return step.action() == Step.Action.DELETE
+                ? live.getKvsCount() == 0
+                : live.getKvsCount() == 1 && Step.isSame(step.past(), live.getKvs(0));
+    }
+
+    private static RequestOp.Builder write(Step step) {
+        var past = step.past();
+        if (step.action() == Step.Action.DELETE) {
+            return RequestOp.newBuilder()
+                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(past.getKey()));
+        }
+        return RequestOp.newBuilder()
+                .setRequestPut(PutRequest.newBuilder()
+                        .setKey(past.getKey())
+                        .setValue(past.getValue())
+                        .setLease(past.getLease()));
+    }
+}

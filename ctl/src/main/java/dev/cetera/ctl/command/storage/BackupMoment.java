@@ -1,0 +1,52 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.RestorePoint;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import org.jspecify.annotations.Nullable;
+
+/// The past moment that the flags of `backup restore` and `backup revert` select. Immutable.
+///
+/// @param revision used if `time` is null
+/// @param chain 0 for any
+record BackupMoment(long revision, @Nullable Instant time, long chain) {
+    static BackupMoment of(Session session) throws CommandException {
+        var flags = session.flags();
+        session.needs(
+                flags.isGiven("to-revision") != flags.isGiven("to-time"),
+                "backup " + session.line().command().name() + " requires either --to-revision or --to-time");
+        session.needs(flags.isGiven("to-time") || flags.number("to-revision") > 0, "--to-revision must be positive");
+        return new BackupMoment(flags.number("to-revision"), time(session, "to-time"), flags.number("chain"));
+    }
+
+    /// Returns the time in a flag, or null if the flag is not given.
+    static @Nullable Instant time(Session session, String flag) throws CommandException {
+        var text = session.flags().text(flag);
+        try {
+            return session.flags().isGiven(flag)
+                    ? OffsetDateTime.parse(text.replace(' ', 'T')).toInstant()
+                    : null;
+        } catch (DateTimeParseException e) {
+            throw CommandException.badArguments("--" + flag + " " + GoStrconv.quote(text)
+                    + ": expected an RFC 3339 time with a zone, such as 2026-01-31T09:30:00Z");
+        }
+    }
+
+    RestorePoint in(Disk disk, Catalog catalog) throws IOException {
+        var chains = catalog.restorable().stream()
+                .filter(each -> chain == 0 || each.number() == chain)
+                .toList();
+        if (chains.isEmpty()) {
+            throw new BackupException(catalog.location() + " has no restorable chain " + chain);
+        }
+        return time == null ? RestorePoint.atRevision(chains, revision) : RestorePoint.atTime(disk, chains, time);
+    }
+}

@@ -1,0 +1,161 @@
+package dev.cetera.ctl.command.storage;
+
+import static dev.cetera.ctl.command.storage.BackupInspection.count;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.Replay;
+import dev.cetera.ctl.backup.SegmentHeader;
+import dev.cetera.ctl.backup.revert.LivePrefix;
+import dev.cetera.ctl.backup.revert.RevertPlan;
+import dev.cetera.ctl.backup.revert.Reverter;
+import dev.cetera.ctl.backup.revert.Step;
+import dev.cetera.ctl.print.Format;
+import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Set;
+
+/// The `backup revert` command: it plans, shows the plan, asks, and applies. Confined to the thread that runs it.
+final class BackupRevert {
+    /// The size limit for a response. A parsed one takes several times its wire size in heap.
+    private static final int RESPONSE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 8, 4 << 20, 512 << 20);
+
+    private final Session session;
+    private final ByteString prefix;
+    private final LivePrefix cluster;
+
+    private BackupRevert(Session session, ByteString prefix) throws CommandException, IOException {
+        this.session = session;
+        this.prefix = prefix;
+        var rpc = session.connect(session.target().limitedTo(RESPONSE_BYTES));
+        this.cluster = new LivePrefix(rpc, session.timeout(), prefix);
+    }
+
+    static void run(Session session) throws CommandException, IOException {
+        var flags = session.flags();
+        var prefix = Session.bytes(flags.raw("prefix"));
+        session.needs(session.words().isEmpty(), "backup revert takes no arguments; name the keys with --prefix");
+        session.needs(!prefix.isEmpty(), "backup revert requires a --prefix that is not empty");
+        var moment = BackupMoment.of(session);
+        session.needs(
+                flags.isGiven("from") || (moment.time() == null && moment.chain() == 0),
+                "--to-time and --chain require --from; a cluster's own history has only revisions");
+        if (session.format() != Format.SIMPLE) {
+            throw new CommandException(
+                    ExitCode.BAD_FEATURE, flags.text("write-out") + " not supported as output format");
+        }
+        try {
+            new BackupRevert(session, prefix).revert(moment);
+        } catch (BackupException e) {
+            throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
+        }
+    }
+
+    private void revert(BackupMoment moment) throws CommandException, IOException {
+        try (var plan = new RevertPlan(cluster, session.terminal().temporaryDirectory())) {
+            long revision = session.flags().isGiven("from") ? readBackup(moment, plan) : readHistory(moment, plan);
+            plan.compare();
+            plan.forEach(step -> session.say(describe(step)));
+            long creates = plan.count(Step.Action.CREATE);
+            long changes = plan.count(Step.Action.CHANGE);
+            long deletes = plan.count(Step.Action.DELETE);
+            session.say("Reverting " + GoStrconv.quote(prefix) + " to revision " + revision + ": " + creates
+                    + " to create, " + changes + " to change, " + deletes + " to delete, "
+                    + plan.count(Step.Action.SKIP) + " skipped.");
+            if (creates + changes + deletes > 0 && !session.flags().is("dry-run")) {
+                confirm();
+                apply(plan);
+            }
+        }
+    }
+
+    private long readBackup(BackupMoment moment, RevertPlan plan) throws CommandException, IOException {
+        var source = BackupSource.open(session);
+        var point = moment.in(source.disk(), source.catalog());
+        long live = cluster.clusterId();
+        long recorded = point.chain().header().map(SegmentHeader::clusterId).orElse(live);
+        if (recorded != live) {
+            session.complain("Warning: the backup is of cluster " + Long.toHexString(recorded)
+                    + ", and the endpoints belong to cluster " + Long.toHexString(live));
+        }
+        if (point.completeAt() != null) {
+            session.say("Changes made after " + point.completeAt() + " may be reverted too.");
+        }
+        var scratch = session.terminal().temporaryDirectory();
+        Replay.keys(source.disk(), point, scratch, problem -> session.complain("Warning: " + problem), row -> {
+            var keyValue = KeyValue.parseFrom(row);
+            if (keyValue.getKey().startsWith(prefix)) {
+                plan.addPast(keyValue);
+            }
+        });
+        return point.revision();
+    }
+
+    private long readHistory(BackupMoment moment, RevertPlan plan) throws IOException {
+        try {
+            cluster.scan(moment.revision(), plan::addPast);
+            return moment.revision();
+        } catch (RpcException e) {
+            if (Refusal.COMPACTED.text().equals(e.getMessage())) {
+                throw new BackupException(
+                        "the cluster has compacted revision " + moment.revision() + "; name a backup with --from");
+            }
+            throw e;
+        }
+    }
+
+    private void confirm() throws CommandException, IOException {
+        if (session.flags().is("yes")) {
+            return;
+        }
+        var out = session.terminal().out();
+        out.print("Apply these changes? [y/N] ");
+        out.flush();
+        if (!Set.of("y", "yes").contains(session.passwords().word().toLowerCase(Locale.ROOT))) {
+            out.println();
+            throw new CommandException(ExitCode.ERROR, "not confirmed, so nothing was changed; scripts can use --yes");
+        }
+    }
+
+    private void apply(RevertPlan plan) throws CommandException, IOException {
+        var reverter = new Reverter(cluster, (step, obstacle) -> session.say(describe(step, obstacle)));
+        try {
+            reverter.apply(plan);
+        } catch (RpcException e) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    e.getMessage() + "; at least " + count(reverter.reverted(), "key", "s")
+                            + " reverted; repeat the command to continue");
+        }
+        session.say("Reverted " + count(reverter.reverted(), "key", "s") + ".");
+        if (reverter.failed() > 0) {
+            throw new CommandException(ExitCode.ERROR, count(reverter.failed(), "key", "s") + " not reverted");
+        }
+    }
+
+    private static String describe(Step step) {
+        return step.action() == Step.Action.SKIP
+                ? describe(step, Reverter.Obstacle.LEASE_ENDED)
+                : step.action().name().toLowerCase(Locale.ROOT) + " "
+                        + GoStrconv.quote(step.past().getKey());
+    }
+
+    private static String describe(Step step, Reverter.Obstacle obstacle) {
+        var key = GoStrconv.quote(step.past().getKey());
+        return switch (obstacle) {
+            case CHANGED -> "conflict " + key + ": changed meanwhile, and left as it is";
+            case LEASE_ENDED ->
+                "skip " + key + ": lease " + Long.toHexString(step.past().getLease()) + " has ended";
+            case TOO_LARGE -> "fail " + key + ": exceeds the cluster's request limit";
+        };
+    }
+}

@@ -1,0 +1,101 @@
+package dev.cetera.ctl.snapshot;
+
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A list of byte strings that spills into an unlinked file, so that the heap does not grow with it. A short list needs
+/// no writable directory. Confined to one thread.
+public final class ScratchFile implements Closeable {
+    private static final int BUFFER_BYTES = 1 << 20;
+
+    /// Receives the records in order.
+    public interface Visitor {
+        void accept(byte[] record) throws IOException;
+    }
+
+    private final Path directory;
+    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    private @Nullable FileChannel file;
+
+    /// The length of the file. The buffer holds the whole records after it.
+    private long spilled;
+
+    public ScratchFile(Path directory) {
+        this.directory = directory;
+    }
+
+    /// Appends a record and returns its offset.
+    public long add(byte[] record) throws IOException {
+        long offset = spilled + buffer.position();
+        int bytes = Integer.BYTES + record.length;
+        if (bytes > buffer.remaining()) {
+            spill(buffer.flip());
+            buffer.clear();
+        }
+        if (bytes > buffer.remaining()) {
+            spill(ByteBuffer.allocate(bytes).putInt(record.length).put(record).flip());
+        } else {
+            buffer.putInt(record.length).put(record);
+        }
+        return offset;
+    }
+
+    public byte[] get(long offset) throws IOException {
+        return read(offset + Integer.BYTES, ByteBuffer.wrap(read(offset, Integer.BYTES)).getInt());
+    }
+
+    public void forEach(Visitor visitor) throws IOException {
+        for (long offset = 0; offset < spilled + buffer.position(); ) {
+            var record = get(offset);
+            visitor.accept(record);
+            offset += Integer.BYTES + record.length;
+        }
+    }
+
+    public void clear() {
+        spilled = 0;
+        buffer.clear();
+    }
+
+    private byte[] read(long offset, int length) throws IOException {
+        var bytes = ByteBuffer.allocate(length);
+        if (offset >= spilled) {
+            buffer.get((int) (offset - spilled), bytes.array());
+            return bytes.array();
+        }
+        while (bytes.hasRemaining()) {
+            if (Objects.requireNonNull(file).read(bytes, offset + bytes.position()) < 0) {
+                throw new EOFException("a temporary file in " + directory + " was truncated");
+            }
+        }
+        return bytes.array();
+    }
+
+    private void spill(ByteBuffer bytes) throws IOException {
+        if (file == null) {
+            file = FileChannel.open(
+                    Files.createTempFile(directory, "ceteractl-", ".tmp"),
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.DELETE_ON_CLOSE);
+        }
+        while (bytes.hasRemaining()) {
+            spilled += file.write(bytes, spilled);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (file != null) {
+            file.close();
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package dev.cetera.lab.interop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.PutOption;
+import dev.cetera.client.Value;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.testkit.Evidence;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// `ceteractl backup revert` on real members. [BackupInteropTest] has it under a kube-apiserver.
+@Tag("interop")
+class RevertInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Client client(Member member) {
+        return evidence.closing(Client.builder()
+                .endpoints(member.endpoint())
+                .timeout(Cluster.PATIENCE)
+                .connect());
+    }
+
+    private static Map<String, String> contents(Client client) {
+        var contents = new TreeMap<String, String>();
+        for (var each : client.kv().get(KeyRange.prefix("")).kvs()) {
+            contents.put(each.key().string(), each.value().string() + "@" + each.lease());
+        }
+        return contents;
+    }
+
+    /// Returns an input that runs `meanwhile` when the command asks, and then confirms.
+    private static InputStream confirmingAfter(Runnable meanwhile) {
+        return new ByteArrayInputStream("y\n".getBytes(UTF_8)) {
+            @Override
+            public synchronized int read() {
+                if (pos == 0) {
+                    meanwhile.run();
+                }
+                return super.read();
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cetera", "etcd-3.7"})
+    void aPrefixReturnsAndNothingElseIsTouched(String program) throws Exception {
+        var member = evidence.closing(Member.in(evidence.directory(), "member"))
+                .start(Program.named(program), "--election-timeout=500", "--max-txn-ops=20");
+        var client = client(member);
+        var kv = client.kv();
+        long kept = client.lease().grant(Duration.ofMinutes(10)).id();
+        long ended = client.lease().grant(Duration.ofMinutes(10)).id();
+        long ending = client.lease().grant(Duration.ofMinutes(10)).id();
+        kv.put(Key.of("p/kept"), Value.of("1"), PutOption.DEFAULTS.withLease(kept));
+        kv.put(Key.of("p/ended"), Value.of("1"), PutOption.DEFAULTS.withLease(ended));
+        kv.put(Key.of("p/ending"), Value.of("1"), PutOption.DEFAULTS.withLease(ending));
+        for (int i = 0; i < 40; i++) {
+            kv.put("p/many/" + i, "1");
+        }
+        for (var key : List.of("p/changed", "p/contested", "p/same", "p0", "p")) {
+            kv.put(key, "1");
+        }
+        var expected = contents(client);
+        long before = kv.get("p").header().revision();
+
+        kv.delete(KeyRange.prefix("p/many/"));
+        for (var key : List.of("p/changed", "p/contested", "p/new", "p/new-contested", "p0", "p")) {
+            kv.put(key, "2");
+        }
+        kv.put("p/kept", "1");
+        kv.delete(Key.of("p/ending"));
+        client.lease().revoke(ended);
+        var damaged = contents(client);
+        var lines = new CommandLines(member.endpoint(), evidence.directory());
+        var revert = "backup revert --prefix=p/ --to-revision=" + before;
+
+        var dry = lines.ceteractl(Line.of(revert + " --dry-run --yes"));
+        assertThat(dry.out())
+                .contains("create \"p/many/39\"\n", "change \"p/kept\"\n", "delete \"p/new\"\n")
+                .contains("skip \"p/ended\": lease " + Long.toHexString(ended) + " has ended")
+                .doesNotContain("p/same")
+                .endsWith("41 to create, 3 to change, 2 to delete, 1 skipped.\n");
+        assertThat(lines.ceteractl(Line.of(revert)).err()).contains("not confirmed");
+        assertThat(contents(client)).isEqualTo(damaged);
+
+        var result = lines.ceteractl(Map.of(), Line.of(revert), confirmingAfter(() -> {
+            for (var key : List.of("p/contested", "p/new-contested", "p/many/7")) {
+                kv.put(key, "3");
+            }
+            kv.put("p/many/8", "1");
+            client.lease().revoke(ending);
+        }));
+        assertThat(result.out())
+                .contains("conflict \"p/contested\"", "conflict \"p/new-contested\"", "conflict \"p/many/7\"")
+                .contains("skip \"p/ending\"", "Reverted 42 keys.");
+        assertThat(result.err()).isEqualTo("Error: 3 keys not reverted\n");
+        assertThat(result.code()).isEqualTo(1);
+        expected.keySet().removeAll(Set.of("p/ended", "p/ending"));
+        expected.putAll(Map.of("p", "2@0", "p0", "2@0"));
+        var contested = new TreeMap<>(expected);
+        contested.putAll(Map.of("p/contested", "3@0", "p/new-contested", "3@0", "p/many/7", "3@0"));
+        assertThat(contents(client)).isEqualTo(contested);
+
+        assertThat(lines.ceteractl(Line.of(revert + " --yes")).out()).endsWith("Reverted 3 keys.\n");
+        assertThat(contents(client)).isEqualTo(expected);
+        assertThat(lines.ceteractl(Line.of(revert)).out()).endsWith("0 to change, 0 to delete, 2 skipped.\n");
+
+        assertThat(lines.ceteractl(Line.of("compaction " + (before + 1))).code()).isZero();
+        assertThat(lines.ceteractl(Line.of(revert)).err()).contains("has compacted revision", "--from");
+    }
+}
