@@ -62,6 +62,9 @@
     <gson.version>2.15.0</gson.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <jose.version>10.10</jose.version>
+    <awssdk.version>2.59.7</awssdk.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <jagged.version>1.0.0</jagged.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
     <bouncycastle.version>1.84</bouncycastle.version>
@@ -253,6 +256,8 @@
             <environmentVariables>
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->
               <LC_ALL>C.UTF-8</LC_ALL>
+              <!-- No test may look for AWS credentials outside this machine. -->
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
             </environmentVariables>
             <systemPropertyVariables>
               <!-- A test that hangs fails by its name. Long runs can set another value with -D. -->

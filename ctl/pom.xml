@@ -11,6 +11,10 @@
   <artifactId>cetera-ctl</artifactId>
   <name>Cetera ctl</name>
   <description>The command line: etcdctl's commands, flags, outputs and exit codes.</description>
+  <properties>
+    <!-- The libraries for S3 and age. Only the backup and snapshot commands have them on their class path (bin/jvm.sh). -->
+    <backup.groups>software.amazon,org.reactivestreams,org.slf4j,com.exceptionfactory.jagged</backup.groups>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>
@@ -32,6 +36,67 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.exceptionfactory.jagged</groupId>
+      <artifactId>jagged-framework</artifactId>
+      <version>${jagged.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.exceptionfactory.jagged</groupId>
+      <artifactId>jagged-x25519</artifactId>
+      <version>${jagged.version}</version>
+    </dependency>
+    <!-- The SDK logs through SLF4J, which prints a warning without a provider. The commands report failures themselves. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-nop</artifactId>
+      <version>${slf4j.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <version>${awssdk.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>netty-nio-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- Web identity and assumed roles. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <version>${awssdk.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>netty-nio-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <version>${awssdk.version}</version>
+    </dependency>
+    <dependency>
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-testkit</artifactId>
       <version>${project.version}</version>
@@ -50,6 +115,26 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>class-path</id>
+            <configuration>
+              <excludeGroupIds>${backup.groups}</excludeGroupIds>
+            </configuration>
+          </execution>
+          <execution>
+            <id>backup-class-path</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeGroupIds>${backup.groups}</includeGroupIds>
+              <outputDirectory>${project.build.directory}/lib/backup</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

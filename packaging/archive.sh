@@ -20,6 +20,7 @@ assemble_tree() {
   step "repacking the jars"
   add_jars launcher
   add_jars ctl
+  add_backup_libraries
   step "linking the runtime"
   link_runtime
   for program in "$tree"/bin/*; do ln -s java "$tree/runtime/bin/${program##*/}"; done
@@ -43,6 +44,14 @@ add_jars() {
     [ "$file" != "cetera-$1.jar" ] || file=cetera-$1-$version.jar
     [ -e "$tree/lib/jars/$file" ] || repack_jar "$jar" "$file"
     echo "$file" >>"$tree/lib/$1.classpath"
+  done
+}
+
+add_backup_libraries() {
+  local jar
+  for jar in "$built/ctl/target/lib/backup/"*.jar; do
+    repack_jar "$jar" "${jar##*/}"
+    echo "${jar##*/}" >>"$tree/lib/backup.classpath"
   done
 }
 

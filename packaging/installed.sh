@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Replaces the two functions of jvm.sh that assume a checkout. `home` is the installation directory.
+# Replaces the functions of jvm.sh that assume a checkout. `home` is the installation directory.
 # The launcher and the AOT training both source it, because a cache is valid for one class path only.
 
 # The runtime is linked from such a JDK.
@@ -14,4 +14,9 @@ class_path() {
   while IFS= read -r jar; do
     class_path+=${class_path:+:}${home:?}/lib/jars/$jar
   done <"${home:?}/lib/$1.classpath"
+}
+
+backup_jars() {
+  local jar
+  while IFS= read -r jar; do printf ':%s' "${home:?}/lib/jars/$jar"; done <"${home:?}/lib/backup.classpath"
 }

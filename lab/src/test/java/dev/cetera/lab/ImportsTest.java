@@ -25,8 +25,9 @@ class ImportsTest {
             client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering junit spring
             console.value console.service console
-            ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.backup ctl.backup.record
-            ctl.backup.revert ctl.migrate ctl.session ctl.doctor
+            ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot
+            ctl.backup.store ctl.backup ctl.backup.archive ctl.backup.record ctl.backup.revert
+            ctl.migrate ctl.session ctl.doctor
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// The base of a decorator of a [Disk]. As thread-safe as the disk that it wraps.
-abstract class ForwardingDisk implements Disk {
+public abstract class ForwardingDisk implements Disk {
     private final Disk disk;
 
-    ForwardingDisk(Disk disk) {
+    protected ForwardingDisk(Disk disk) {
         this.disk = disk;
     }
 
@@ -71,10 +71,10 @@ abstract class ForwardingDisk implements Disk {
     }
 
     /// The base of a decorator of a [DiskFile].
-    abstract static class ForwardingFile implements DiskFile {
+    public abstract static class ForwardingFile implements DiskFile {
         private final DiskFile file;
 
-        ForwardingFile(DiskFile file) {
+        protected ForwardingFile(DiskFile file) {
             this.file = file;
         }
 

@@ -1,5 +1,7 @@
 package dev.cetera.ctl.backup;
 
+import dev.cetera.ctl.backup.store.DirectoryStore;
+import dev.cetera.ctl.backup.store.StoreException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.LockKind;
@@ -39,8 +41,13 @@ public final class BackupWriter implements LogWriter, Closeable {
     /// @param warnings receives the damage that keeps the last chain from being continued
     /// @throws BackupException if another writer has it open, or it has another format version
     public static BackupWriter open(Disk disk, Path directory, Consumer<String> warnings) throws IOException {
-        createDurably(disk, directory.toAbsolutePath().normalize());
-        var writer = new BackupWriter(disk, directory, disk.open(directory.resolve(FileNames.LOCK), OpenMode.CREATE));
+        try {
+            DirectoryStore.createDurably(disk, directory);
+        } catch (StoreException e) {
+            throw new BackupException(String.valueOf(e.getMessage()));
+        }
+        var lock = disk.open(directory.resolve(DirectoryStore.LOCK), OpenMode.CREATE);
+        var writer = new BackupWriter(disk, directory, lock);
         try {
             if (!writer.lock.tryLock(LockKind.FLOCK)) {
                 throw new BackupException("another `backup run` is writing to " + directory);
@@ -50,18 +57,6 @@ public final class BackupWriter implements LogWriter, Closeable {
         } catch (IOException e) {
             writer.close();
             throw e;
-        }
-    }
-
-    private static void createDurably(Disk disk, Path directory) throws IOException {
-        var parent = directory.getParent();
-        if (parent != null && !disk.isDirectory(directory)) {
-            if (disk.exists(directory)) {
-                throw new BackupException(directory + " is not a directory");
-            }
-            createDurably(disk, parent);
-            disk.createDirectories(directory);
-            disk.syncDirectory(parent);
         }
     }
 
@@ -179,8 +174,9 @@ public final class BackupWriter implements LogWriter, Closeable {
     }
 
     private Position withHighest(Position at) {
-        highestRevision = Math.max(highestRevision, Math.max(at.revision(), at.highestRevision()));
-        return new Position(at.revision(), at.liveKeys(), at.digest(), at.completeMillis(), highestRevision);
+        var raised = at.raisedTo(highestRevision);
+        highestRevision = raised.highestRevision();
+        return raised;
     }
 
     private SegmentWriter segment() {

@@ -23,7 +23,8 @@ public record BaseSnapshot(Path path, int chain, long revision, Instant time) {
         }
     }
 
-    static long checkedRevision(Disk disk, Path file) throws IOException {
+    /// Verifies a snapshot's checksum and returns its revision.
+    public static long checkedRevision(Disk disk, Path file) throws IOException {
         SnapshotFile.check(disk, file);
         try (var tx = Bolt.view(disk, file)) {
             return KeyHistory.revision(tx);

@@ -90,11 +90,17 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
         return problems;
     }
 
-    /// Returns the segments from the oldest snapshot on.
+    /// Returns the segments from the oldest snapshot on, including those without revisions that may hold its hash.
     List<Segment> neededSegments() {
-        return snapshots.isEmpty()
-                ? List.of()
-                : segmentsAfter(snapshots.getFirst().revision());
+        if (snapshots.isEmpty()) {
+            return List.of();
+        }
+        long revision = snapshots.getFirst().revision();
+        int first = segments.size() - segmentsAfter(revision).size();
+        while (first > 0 && segments.get(first - 1).baseRevision() == revision) {
+            first--;
+        }
+        return segments.subList(first, segments.size());
     }
 
     List<DamagedLogException> missingSegments() {
@@ -150,7 +156,7 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
     }
 
     DamagedLogException missingAfter(long revision) {
-        boolean nameKnown = segments.stream().anyMatch(each -> each.lastRevision() == revision);
+        boolean nameKnown = segments.stream().anyMatch(each -> !each.archived() && each.lastRevision() == revision);
         var which = nameKnown
                 ? Path.of(location, FileNames.segment(number, revision)).toString()
                 : "revision " + (revision + 1) + " of chain " + number + " in " + location;

@@ -8,18 +8,22 @@ import java.util.regex.Pattern;
 
 /// The file names in a backup directory. They sort by chain, then by revision. Files with other names are never
 /// touched.
-final class FileNames {
-    static final String LOCK = "backup.lock";
+public final class FileNames {
     static final String SEGMENT_IN_PROGRESS = "backup-segment.part";
     static final String SNAPSHOT_IN_PROGRESS = "backup-snapshot.part";
 
     /// Captures the chain, the revision and, for snapshots only, the time. Revisions stay below 2^62.
     static final Pattern PATTERN = Pattern.compile("(\\d{8})-([0-3]\\d{18})(?:\\.log|-(\\d{8}T\\d{6}\\.\\d{3}Z)\\.db)");
 
-    static final DateTimeFormatter TIME =
+    public static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private FileNames() {}
+
+    /// Whether the name is that of a segment or snapshot.
+    public static boolean matches(String name) {
+        return PATTERN.matcher(name).matches();
+    }
 
     static String segment(int chain, long baseRevision) {
         return String.format(Locale.ROOT, "%08d-%019d.log", chain, baseRevision);

@@ -12,6 +12,12 @@ import org.jspecify.annotations.Nullable;
 /// @param highestRevision the highest revision that any cluster has reported to this backup directory
 public record Position(
         long revision, long liveKeys, @Nullable Digest digest, long completeMillis, long highestRevision) {
+    /// Returns this position with a highest revision of at least `known`, and at least its own revision.
+    public Position raisedTo(long known) {
+        long highest = Math.max(known, Math.max(revision, highestRevision));
+        return new Position(revision, liveKeys, digest, completeMillis, highest);
+    }
+
     /// Two checksums of one revision: over all its changes, and over its puts only.
     public record Digest(int all, int puts) {
         /// Whether `replayed` has the same changes. It may lack the deletes, which etcd before 3.4.34 and 3.5.16 drops

@@ -3,11 +3,14 @@ package dev.cetera.ctl.backup;
 import dev.cetera.api.leasepb.Lease;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
+import dev.cetera.ctl.backup.store.FileStreams;
+import dev.cetera.ctl.backup.store.WrongIdentityException;
 import dev.cetera.ctl.snapshot.ScratchFile;
 import dev.cetera.ctl.snapshot.ScratchTable;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
@@ -15,6 +18,7 @@ import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -63,8 +67,8 @@ public final class Replay {
     public static Result to(Disk disk, RestorePoint point, Path file, Options options, Consumer<String> warnings)
             throws IOException {
         var base = intactBase(disk, point, warnings);
-        try {
-            SnapshotFile.copy(base.path(), file, SnapshotFile.Checks.HASH, _ -> {});
+        try (var snapshot = disk.open(base.path(), OpenMode.READ)) {
+            SnapshotFile.copy(FileStreams.input(snapshot, 0, snapshot.size()), file, SnapshotFile.Checks.HASH, _ -> {});
         } catch (SnapshotFile.MissingHashException | SnapshotFile.WrongHashException e) {
             throw new CorruptionException(file, -1, "the copy of " + base.path() + " is damaged: " + e.getMessage());
         }
@@ -89,13 +93,21 @@ public final class Replay {
 
     private static BaseSnapshot intactBase(Disk disk, RestorePoint point, Consumer<String> warnings)
             throws IOException {
+        // A damaged age header looks like a wrong key, so the key is only blamed if it opens no snapshot.
+        var unopened = new ArrayList<WrongIdentityException>();
         for (var base : point.bases()) {
             try {
                 base.check(disk);
+                unopened.forEach(each -> warnings.accept(String.valueOf(each.getMessage())));
                 return base;
             } catch (CorruptionException e) {
                 warnings.accept(String.valueOf(e.getMessage()));
+            } catch (WrongIdentityException e) {
+                unopened.add(e);
             }
+        }
+        if (!unopened.isEmpty()) {
+            throw unopened.getFirst();
         }
         throw new BackupException(
                 "chain " + point.chain().number() + " has no intact snapshot up to revision " + point.revision());

@@ -2,6 +2,7 @@ package dev.cetera.ctl.backup;
 
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.OpenMode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,11 +13,14 @@ import org.jspecify.annotations.Nullable;
 /// @param baseRevision the revision before the segment's first
 /// @param header null if the header is damaged
 /// @param problem damage that is detectable without reading the records; null if there is none
+/// @param archived whether this is the body of an archive's log object. Its `header` may then be derived from a listing,
+///     with only the chain and the revisions.
 public record Segment(
         Path path,
         long baseRevision,
         @Nullable SegmentHeader header,
-        @Nullable String problem) {
+        @Nullable String problem,
+        boolean archived) {
 
     static Segment open(Disk disk, Path path, int chain, long baseRevision) throws IOException {
         try (var file = disk.open(path, OpenMode.READ)) {
@@ -26,9 +30,9 @@ public record Segment(
             }
             long size = file.size();
             var problem = size < header.length() ? truncation(size, header) + " (" + path + ")" : null;
-            return new Segment(path, baseRevision, header, problem);
+            return new Segment(path, baseRevision, header, problem, false);
         } catch (CorruptionException e) {
-            return new Segment(path, baseRevision, null, String.valueOf(e.getMessage()));
+            return new Segment(path, baseRevision, null, String.valueOf(e.getMessage()), false);
         }
     }
 
@@ -46,8 +50,34 @@ public record Segment(
         if (header == null) {
             throw new DamagedLogException(String.valueOf(problem), Math.max(after, baseRevision));
         }
-        try (var file = disk.open(path, OpenMode.READ)) {
-            return new SegmentReader(file, header, after, visitor).read();
+        try (var file = openFile(disk, after)) {
+            return new SegmentReader(file, archived ? ownHeader(file, header, after) : header, after, visitor).read();
         }
+    }
+
+    private DiskFile openFile(Disk disk, long after) throws IOException {
+        try {
+            return disk.open(path, OpenMode.READ);
+        } catch (CorruptionException e) {
+            throw damaged(e, after);
+        }
+    }
+
+    private SegmentHeader ownHeader(DiskFile file, SegmentHeader listed, long after) throws IOException {
+        try {
+            var own = SegmentHeader.read(file);
+            if (own.chain() != listed.chain()
+                    || own.baseRevision() != baseRevision
+                    || own.end().revision() != listed.end().revision()) {
+                throw new CorruptionException(path, -1, "the segment header belongs to another object name");
+            }
+            return own;
+        } catch (CorruptionException e) {
+            throw damaged(e, after);
+        }
+    }
+
+    private DamagedLogException damaged(CorruptionException cause, long after) {
+        return new DamagedLogException(String.valueOf(cause.getMessage()), Math.max(after, baseRevision));
     }
 }

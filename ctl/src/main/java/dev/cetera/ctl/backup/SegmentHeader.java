@@ -4,6 +4,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,7 @@ public record SegmentHeader(
     static final int FORMAT = 1;
     static final int FIRST_COMMIT = 44;
     static final int SECOND_COMMIT = 100;
-    static final int BYTES = 156;
+    public static final int BYTES = 156;
 
     /// `CETERABK` in ASCII.
     private static final long MAGIC = 0x434554455241424bL;
@@ -32,19 +33,23 @@ public record SegmentHeader(
     private static final int CONTINUED = 1;
     private static final int HAS_DIGEST = 2;
 
-    SegmentHeader committed(long newLength, boolean nowContinued, Position newEnd) {
+    public SegmentHeader committed(long newLength, boolean nowContinued, Position newEnd) {
         return new SegmentHeader(chain, gap, clusterId, baseRevision, newLength, nowContinued, newEnd);
     }
 
-    ByteBuffer encode() {
-        var version = ByteBuffer.allocate(IDENTITY).putLong(MAGIC).putInt(FORMAT);
+    /// Returns the first 16 bytes of a file in any backup format.
+    public static ByteBuffer version(int format) {
+        return withChecksum(ByteBuffer.allocate(IDENTITY).putLong(MAGIC).putInt(format));
+    }
+
+    public ByteBuffer encode() {
         var identity = ByteBuffer.allocate(FIRST_COMMIT - IDENTITY)
                 .putInt(chain)
                 .putInt(gap.code())
                 .putLong(clusterId)
                 .putLong(baseRevision);
         return ByteBuffer.allocate(BYTES)
-                .put(withChecksum(version))
+                .put(version(FORMAT))
                 .put(withChecksum(identity))
                 .put(encodeCommit())
                 .put(encodeCommit())
@@ -69,23 +74,30 @@ public record SegmentHeader(
     /// @throws CorruptionException if the header is damaged
     /// @throws BackupException if it has another format version
     static SegmentHeader read(DiskFile file) throws IOException {
-        var version = section(file, 0, IDENTITY);
+        var bytes = ByteBuffer.allocate(BYTES);
+        var _ = file.read(bytes, 0);
+        return parse(file.path(), bytes.flip());
+    }
+
+    /// As [#read], for the bytes from index 0 to the buffer's limit.
+    public static SegmentHeader parse(Path path, ByteBuffer bytes) throws IOException {
+        var version = section(bytes, 0, IDENTITY);
         if (version == null || version.getLong() != MAGIC) {
-            throw new CorruptionException(file.path(), 0, "damaged segment header");
+            throw new CorruptionException(path, 0, "damaged segment header");
         }
         int format = version.getInt();
         if (format != FORMAT) {
-            throw new BackupException(file.path() + " has backup format " + Integer.toUnsignedString(format)
+            throw new BackupException(path + " has backup format " + Integer.toUnsignedString(format)
                     + ", and this version of ceteractl reads format " + FORMAT);
         }
-        var identity = section(file, IDENTITY, FIRST_COMMIT - IDENTITY);
-        var commit = section(file, FIRST_COMMIT, COMMIT_BYTES);
+        var identity = section(bytes, IDENTITY, FIRST_COMMIT - IDENTITY);
+        var commit = section(bytes, FIRST_COMMIT, COMMIT_BYTES);
         if (commit == null) {
-            commit = section(file, SECOND_COMMIT, COMMIT_BYTES);
+            commit = section(bytes, SECOND_COMMIT, COMMIT_BYTES);
         }
         var header = identity == null || commit == null ? null : decode(identity, commit);
         if (header == null) {
-            throw new CorruptionException(file.path(), IDENTITY, "damaged segment header");
+            throw new CorruptionException(path, IDENTITY, "damaged segment header");
         }
         return header;
     }
@@ -117,16 +129,23 @@ public record SegmentHeader(
     }
 
     /// Appends the checksum of the buffer's contents, and flips it.
-    static ByteBuffer withChecksum(ByteBuffer section) {
+    public static ByteBuffer withChecksum(ByteBuffer section) {
         return section.putInt(checksum(section.slice(0, section.position()))).flip();
     }
 
     /// Reads a section that ends with its checksum. Returns null if the checksum is wrong or the file is too short.
     static @Nullable ByteBuffer section(DiskFile file, long offset, int length) throws IOException {
         var bytes = ByteBuffer.allocate(length);
+        var _ = file.read(bytes, offset);
+        return section(bytes.flip(), 0, length);
+    }
+
+    /// Returns a section of a buffer that ends with its checksum, or null if that is wrong or cut off.
+    public static @Nullable ByteBuffer section(ByteBuffer bytes, int offset, int length) {
         int body = length - Integer.BYTES;
-        boolean valid = file.read(bytes, offset) == length && bytes.getInt(body) == checksum(bytes.slice(0, body));
-        return valid ? bytes.flip() : null;
+        boolean valid =
+                offset + length <= bytes.limit() && bytes.getInt(offset + body) == checksum(bytes.slice(offset, body));
+        return valid ? bytes.slice(offset, length) : null;
     }
 
     static int checksum(ByteBuffer bytes) {

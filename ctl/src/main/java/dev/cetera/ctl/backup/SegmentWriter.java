@@ -14,7 +14,7 @@ import java.util.zip.DeflaterOutputStream;
 /// Appends records to one log segment in compressed blocks. Readers see only committed records, so a revision may span
 /// any number of blocks while only one is in memory. After an exception the writer may only be closed. Confined to one
 /// thread.
-final class SegmentWriter implements Closeable {
+public final class SegmentWriter implements Closeable {
     private static final int LONGEST_FIXED_RECORD = 25;
 
     private final DiskFile file;
@@ -24,7 +24,8 @@ final class SegmentWriter implements Closeable {
     private long length;
     private long revision;
 
-    private SegmentWriter(DiskFile file, SegmentHeader header) {
+    /// Appends to a file after the header's length.
+    public SegmentWriter(DiskFile file, SegmentHeader header) {
         this.file = file;
         this.header = header;
         this.length = header.length();
@@ -60,11 +61,11 @@ final class SegmentWriter implements Closeable {
     }
 
     /// Returns the header as of the last commit.
-    SegmentHeader header() {
+    public SegmentHeader header() {
         return header;
     }
 
-    void change(boolean delete, byte[] row) throws IOException {
+    public void change(boolean delete, byte[] row) throws IOException {
         if (row.length > Records.MAX_ROW_BYTES) {
             throw new BackupException("a key-value of " + row.length + " bytes exceeds the limit of a backup");
         }
@@ -73,7 +74,7 @@ final class SegmentWriter implements Closeable {
         append(row, row.length);
     }
 
-    void endRevision(long receivedMillis, long completeMillis) throws IOException {
+    public void endRevision(long receivedMillis, long completeMillis) throws IOException {
         revision++;
         append(record(Records.END_OF_REVISION)
                 .putLong(revision)
@@ -81,23 +82,23 @@ final class SegmentWriter implements Closeable {
                 .putLong(completeMillis));
     }
 
-    void lease(long id, long ttlSeconds) throws IOException {
+    public void lease(long id, long ttlSeconds) throws IOException {
         append(record(Records.LEASE).putLong(id).putLong(ttlSeconds));
     }
 
-    void hash(RecordedHash hash) throws IOException {
+    public void hash(RecordedHash hash) throws IOException {
         append(record(Records.HASH)
                 .putLong(hash.revision())
                 .putLong(hash.compactRevision())
                 .putInt(hash.hash()));
     }
 
-    boolean hasUncommitted() {
+    public boolean hasUncommitted() {
         return block.size() > 0 || length > header.length();
     }
 
     /// Makes all records durable and visible. Must not be called within a revision.
-    void commit(Position end, boolean continued) throws IOException {
+    public void commit(Position end, boolean continued) throws IOException {
         if (end.revision() != revision) {
             throw new IllegalStateException("commit of revision " + end.revision() + " at revision " + revision);
         }
@@ -112,7 +113,7 @@ final class SegmentWriter implements Closeable {
     }
 
     /// Drops all records since the last commit.
-    void rollBack() throws IOException {
+    public void rollBack() throws IOException {
         block.reset();
         length = header.length();
         revision = header.end().revision();

@@ -7,12 +7,12 @@ import dev.cetera.disk.Disk;
 import dev.cetera.schema.Bucket;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Checks all files of a chain, then replays the log on each snapshot and compares the result with the hashes that
 /// members reported up to the next snapshot.
@@ -59,9 +59,18 @@ public final class Verification {
 
     private Result run() throws IOException {
         readLog();
-        var intact = intactSnapshots();
-        for (int i = 0; i < intact.size(); i++) {
-            replay(intact.get(i), i + 1 < intact.size() ? intact.get(i + 1).revision() : Long.MAX_VALUE);
+        // In this order, a backup whose files must be downloaded needs only two snapshots at a time.
+        @Nullable BaseSnapshot previous = null;
+        for (var snapshot : chain.snapshots()) {
+            if (isIntact(snapshot)) {
+                if (previous != null) {
+                    replay(previous, snapshot.revision());
+                }
+                previous = snapshot;
+            }
+        }
+        if (previous != null) {
+            replay(previous, Long.MAX_VALUE);
         }
         matched.removeAll(mismatched);
         return new Result(
@@ -100,23 +109,20 @@ public final class Verification {
         chain.missingSegments().forEach(missing -> problems.add(missing.getMessage()));
     }
 
-    private List<BaseSnapshot> intactSnapshots() throws IOException {
-        var intact = new ArrayList<BaseSnapshot>();
-        for (var snapshot : chain.snapshots()) {
-            try {
-                snapshot.check(disk);
-                try (var tx = Bolt.view(disk, snapshot.path())) {
-                    var errors = tx.check();
-                    if (!errors.isEmpty()) {
-                        throw new CorruptionException(snapshot.path(), -1, errors.getFirst());
-                    }
+    private boolean isIntact(BaseSnapshot snapshot) throws IOException {
+        try {
+            snapshot.check(disk);
+            try (var tx = Bolt.view(disk, snapshot.path())) {
+                var errors = tx.check();
+                if (!errors.isEmpty()) {
+                    throw new CorruptionException(snapshot.path(), -1, errors.getFirst());
                 }
-                intact.add(snapshot);
-            } catch (CorruptionException e) {
-                problems.add(e.getMessage());
             }
+            return true;
+        } catch (CorruptionException e) {
+            problems.add(e.getMessage());
+            return false;
         }
-        return intact;
     }
 
     private void replay(BaseSnapshot base, long upTo) throws IOException {

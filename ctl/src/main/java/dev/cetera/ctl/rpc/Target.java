@@ -102,7 +102,7 @@ public record Target(
     }
 
     /// Returns the system's CA bundle if Java has no trust store, as in the packages; otherwise null.
-    private static @Nullable Path systemAuthorities() {
+    public static @Nullable Path systemAuthorities() {
         var javaTrustStore = Path.of(System.getProperty("java.home"), "lib/security/cacerts");
         if (Files.exists(javaTrustStore) || System.getProperty("javax.net.ssl.trustStore") != null) {
             return null;

@@ -4,6 +4,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -71,7 +72,7 @@ public final class SnapshotFile {
     /// Copies a snapshot, strips the hash from the copy, and verifies it according to `checks`.
     ///
     /// @param progress receives the size of each copied chunk
-    public static void copy(Path from, Path to, Checks checks, LongConsumer progress)
+    public static void copy(InputStream from, Path to, Checks checks, LongConsumer progress)
             throws IOException, MissingHashException, WrongHashException {
         copy(from, to, progress);
         Files.setPosixFilePermissions(to, PosixFilePermissions.fromString("rw-------"));
@@ -97,9 +98,8 @@ public final class SnapshotFile {
         }
     }
 
-    private static void copy(Path from, Path to, LongConsumer progress) throws IOException {
-        try (var in = Files.newInputStream(from);
-                var out = Files.newOutputStream(to, StandardOpenOption.CREATE_NEW)) {
+    private static void copy(InputStream in, Path to, LongConsumer progress) throws IOException {
+        try (var out = Files.newOutputStream(to, StandardOpenOption.CREATE_NEW)) {
             var chunk = new byte[CHUNK];
             for (int read = in.read(chunk); read >= 0; read = in.read(chunk)) {
                 out.write(chunk, 0, read);

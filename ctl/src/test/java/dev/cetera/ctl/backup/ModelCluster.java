@@ -30,7 +30,7 @@ public final class ModelCluster {
     /// The events of revision 2 and later.
     private final List<List<Event>> revisions = new ArrayList<>();
 
-    /// The backends of snapshots by revision, which the crash tests need thousands of times.
+    /// The snapshots by revision, which the crash tests need thousands of times.
     private final SortedMap<Long, byte[]> databases = new TreeMap<>();
 
     /// Commits a transaction: `k=v` is a put, `k=v@7` one with a lease, and `-k` a delete.
@@ -75,17 +75,17 @@ public final class ModelCluster {
         return keys;
     }
 
-    static Instant time(long revision) {
+    public static Instant time(long revision) {
         return Instant.ofEpochSecond(revision);
     }
 
-    Position position(long revision) {
+    public Position position(long revision) {
         return new Position(
                 revision, keys(revision).size(), null, time(revision).toEpochMilli(), revision);
     }
 
     /// Logs and commits the revisions that follow the writer's last commit.
-    void log(BackupWriter writer, long upTo) throws IOException {
+    public void log(LogWriter writer, long upTo) throws IOException {
         for (long at = writer.committed().end().revision() + 1; at <= upTo; at++) {
             for (var event : events(at)) {
                 writer.change(isDelete(event), row(event));
@@ -98,14 +98,8 @@ public final class ModelCluster {
     /// Adds a snapshot of the writer's last revision, and ends the segment.
     BaseSnapshot snapshot(Disk disk, Path directory, BackupWriter writer) throws IOException {
         long revision = writer.committed().end().revision();
-        var database = databases.get(revision);
-        if (database == null) {
-            database = backend(revision, 0).bytes(DB);
-            databases.put(revision, database);
-        }
         try (var file = new IncomingSnapshot(disk, directory)) {
-            file.write(ByteBuffer.wrap(database));
-            file.write(ByteBuffer.wrap(SnapshotFile.sha256().digest(database)));
+            file.write(ByteBuffer.wrap(snapshotBytes(revision)));
             var _ = file.finish();
             var snapshot = file.publish(writer.committed().chain(), time(revision));
             writer.rotateSoon();
@@ -114,8 +108,20 @@ public final class ModelCluster {
         }
     }
 
+    /// Returns the response of the `Snapshot` call at a revision.
+    public byte[] snapshotBytes(long revision) throws IOException {
+        var database = databases.get(revision);
+        if (database == null) {
+            var backend = backend(revision, 0).bytes(DB);
+            var hash = SnapshotFile.sha256().digest(backend);
+            database = ByteBuffer.allocate(backend.length + hash.length).put(backend).put(hash).array();
+            databases.put(revision, database);
+        }
+        return database;
+    }
+
     /// Returns what `HashKV` gives, by the code of the `hashkv` command.
-    RecordedHash hash(long revision, long compacted) throws IOException {
+    public RecordedHash hash(long revision, long compacted) throws IOException {
         var scratch = Path.of(System.getProperty("java.io.tmpdir"));
         return switch (KeyHistory.hash(backend(revision, compacted), DB, revision, scratch)) {
             case Outcome.Done(var hash) -> new RecordedHash(revision, hash.compactRevision(), hash.hash());

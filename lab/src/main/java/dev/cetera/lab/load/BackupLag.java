@@ -5,8 +5,11 @@ import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
@@ -20,8 +23,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -71,6 +76,12 @@ public final class BackupLag implements Callable<Integer> {
     @Option(names = "--heap", description = "Maximum heap of ceteractl (default: ${DEFAULT-VALUE}).")
     private String heap = "64m";
 
+    @Option(names = "--s3", description = "Records into a local MinIO, encrypted, instead of a directory.")
+    private boolean s3;
+
+    private String backup = "backups";
+    private final Map<String, String> environment = new HashMap<>();
+
     /// The response times, by revision, of the puts not yet known to be in the backup.
     private final ConcurrentSkipListMap<Long, Long> acknowledged = new ConcurrentSkipListMap<>();
 
@@ -84,11 +95,26 @@ public final class BackupLag implements Callable<Integer> {
         }
         var out = command.getOut();
         var root = Files.createTempDirectory("cetera-lab-");
-        try (var member = Member.in(root, "member")) {
-            long revision = record(out, root, member.start(Program.named(server)));
+        try (var member = Member.in(root, "member");
+                var minio = new Minio(root)) {
+            var encrypt = new ArrayList<String>();
+            var decrypt = new ArrayList<String>();
+            if (s3) {
+                var key = AgeKeyFile.create(root.resolve("key.txt"));
+                environment.putAll(minio.start().environment());
+                backup = Minio.BUCKET;
+                encrypt.addAll(List.of("--encrypt-to=" + key.recipient(), "--spool-dir=spool"));
+                decrypt.add("--identity=" + key.file());
+            }
+            long revision = record(out, root, member.start(Program.named(server)), encrypt);
             member.kill();
-            time(out, root, "verify", "--from=backups");
-            time(out, root, "restore", "--from=backups", "--to-revision=" + revision);
+            if (s3) {
+                try (var store = ObjectStore.at(backup, environment)) {
+                    out.println("log objects: " + store.list("log-", "").size());
+                }
+            }
+            time(out, root, decrypt, "verify", "--from=" + backup);
+            time(out, root, decrypt, "restore", "--from=" + backup, "--to-revision=" + revision);
         }
         try (var files = Files.walk(root)) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -99,15 +125,16 @@ public final class BackupLag implements Callable<Integer> {
     }
 
     /// Runs the backup under load, prints the measurements and returns the last recorded revision.
-    private long record(PrintWriter out, Path root, Member member) throws Exception {
+    private long record(PrintWriter out, Path root, Member member, List<String> flags) throws Exception {
         String address;
         try (var free = Ports.hold()) {
             address = "127.0.0.1:" + free.getLocalPort();
         }
         var recorder = ceteractl(
                 root,
+                flags,
                 "run",
-                "--to=backups",
+                "--to=" + backup,
                 "--endpoints=" + member.endpoint(),
                 "--listen-metrics=" + address,
                 "--snapshot-interval=25s");
@@ -223,9 +250,10 @@ public final class BackupLag implements Callable<Integer> {
         }
     }
 
-    private void time(PrintWriter out, Path root, String... arguments) throws IOException, InterruptedException {
+    private void time(PrintWriter out, Path root, List<String> flags, String... arguments)
+            throws IOException, InterruptedException {
         long start = System.nanoTime();
-        int code = ceteractl(root, arguments).waitFor();
+        int code = ceteractl(root, flags, arguments).waitFor();
         var output = Files.readString(root.resolve(arguments[0] + ".log"));
         if (code != 0) {
             throw new IOException(arguments[0] + " failed in " + root + ": " + output);
@@ -242,15 +270,17 @@ public final class BackupLag implements Callable<Integer> {
         out.flush();
     }
 
-    private Process ceteractl(Path root, String... arguments) throws IOException {
+    private Process ceteractl(Path root, List<String> flags, String... arguments) throws IOException {
         var command = new ArrayList<>(
                 List.of(Program.repository().resolve("bin/ceteractl").toString(), "backup"));
         command.addAll(List.of(arguments));
+        command.addAll(flags);
         var builder = new ProcessBuilder(command)
                 .directory(root.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(root.resolve(arguments[0] + ".log").toFile());
         builder.environment().putAll(Program.underLoad().environment());
+        builder.environment().putAll(environment);
         builder.environment().put("CETERA_JAVA_OPTS", "-Xmx" + heap);
         return builder.start();
     }

@@ -13,17 +13,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/// A `ceteractl backup run` process on the directory `backups`, and the offline commands on that directory, which run
-/// in this JVM. Confined to its test's thread.
+/// A `ceteractl backup run` process, by default on the directory `backups`, and the offline commands on that backup,
+/// which run in this JVM. Confined to its test's thread.
 final class BackupProcess implements AutoCloseable {
     private final Path root;
     private final Path log;
     private final Process process;
+    private final Map<String, String> environment;
+
+    /// The flags with which the offline commands read the backup.
+    private final String source;
 
     BackupProcess(Path root, ProcessBuilder command) throws IOException {
+        this(root, command, Map.of(), "--from=" + root.resolve("backups"));
+    }
+
+    BackupProcess(Path root, ProcessBuilder command, Map<String, String> environment, String source)
+            throws IOException {
+        this.environment = environment;
+        this.source = source;
+        command.environment().putAll(environment);
         this.root = root;
         this.log = Files.createTempFile(root, "backup-", ".log");
         command.environment().putAll(Program.underTest().environment());
@@ -34,19 +47,23 @@ final class BackupProcess implements AutoCloseable {
     }
 
     static BackupProcess start(Path root, List<Member> members, String... flags) throws IOException {
+        return new BackupProcess(root, command("backups", members, flags));
+    }
+
+    static ProcessBuilder command(String to, List<Member> members, String... flags) {
         var command = new ArrayList<>(List.of(
                 Program.repository().resolve("bin/ceteractl").toString(),
                 "backup",
                 "run",
-                "--to=backups",
+                "--to=" + to,
                 "--endpoints=" + members.stream().map(Member::endpoint).collect(Collectors.joining(","))));
         command.addAll(List.of(flags));
-        return new BackupProcess(root, new ProcessBuilder(command));
+        return new ProcessBuilder(command);
     }
 
     /// Runs `list`, `verify` or `restore` with its flags.
     Result offline(String words) {
-        return new CommandLines("", root).ceteractl(Line.of("backup " + words + " --from=" + root.resolve("backups")));
+        return new CommandLines("", root).ceteractl(environment, Line.of("backup " + words + " " + source));
     }
 
     /// Returns the output of a command that must succeed.
@@ -76,6 +93,10 @@ final class BackupProcess implements AutoCloseable {
 
     void awaitLog(String text) {
         Await.await(log + " has: " + text, Cluster.PATIENCE, () -> log().contains(text));
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
     }
 
     String log() throws IOException {

@@ -116,11 +116,12 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     private void maintain() throws IOException, InterruptedException {
-        boolean snapshotTaken = System.nanoTime() - snapshotRetryAt >= 0 && trySnapshot();
+        boolean available = destination.isAvailable();
+        boolean snapshotTaken = available && System.nanoTime() - snapshotRetryAt >= 0 && trySnapshot();
         if (System.nanoTime() - hashedAt >= settings.hashInterval().toNanos() && metrics.revision() != hashedRevision) {
             recordHash(metrics.revision());
         }
-        if (snapshotTaken || System.nanoTime() - retainedAt >= RETENTION_INTERVAL.toNanos()) {
+        if (snapshotTaken || (available && System.nanoTime() - retainedAt >= RETENTION_INTERVAL.toNanos())) {
             applyRetention(settings, destination);
             retainedAt = System.nanoTime();
         }
@@ -142,6 +143,9 @@ final class BackgroundTasks implements AutoCloseable {
             snapshotRetryMillis = FIRST_RETRY_MILLIS;
             return true;
         } catch (IOException | RpcException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
             var problem = "cannot take a snapshot: " + (e instanceof IOException io ? IoErrors.of(io) : e.getMessage());
             if (e instanceof RpcException && problem.endsWith("permission denied") && metrics.snapshotMillis() == 0) {
                 throw new BackupException(problem + "; the user needs the role root");

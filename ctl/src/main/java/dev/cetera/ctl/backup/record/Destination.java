@@ -28,6 +28,24 @@ interface Destination extends Closeable {
 
     LogWriter log();
 
+    /// Does what is due on the recorder's thread, which calls this several times a second.
+    ///
+    /// @throws IOException if the recorder cannot stay active
+    default void poll() throws IOException {}
+
+    /// Stores all commits without waiting for more. Called after a connection has ended.
+    default void flush() throws IOException {}
+
+    /// Whether the recorder must stop reading until there is space again.
+    default boolean isFull() {
+        return false;
+    }
+
+    /// Whether snapshots and retention are worth trying. Called on any thread.
+    default boolean isAvailable() {
+        return true;
+    }
+
     Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException;
 
     PendingSnapshot newSnapshot() throws IOException;

@@ -4,6 +4,8 @@ import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.ctl.backup.BackupWriter;
 import dev.cetera.ctl.backup.Gap;
 import dev.cetera.ctl.backup.LogWriter;
+import dev.cetera.ctl.backup.archive.Archive;
+import dev.cetera.ctl.backup.archive.SupersededException;
 import dev.cetera.ctl.rpc.ResponseStream;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.disk.Disk;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -82,7 +85,36 @@ public final class Recorder {
         }
     }
 
+    /// Records into an archive until it is stopped, and stands by while another recorder does.
+    ///
+    /// @param spoolLimit the size of the waiting uploads at which the recorder stops reading
+    /// @throws UnavailableException as for a directory
+    /// @throws IOException if the spool cannot be written, or the store fails at the start
+    public void run(Archive archive, long spoolLimit) throws IOException, InterruptedException {
+        metrics.recordTo(archive);
+        var standby = new Standby(archive, settings, metrics, stopped);
+        var last = archive.resume(settings.warnings());
+        while (true) {
+            last = last.isPresent() ? last : standby.await();
+            if (last.isEmpty()) {
+                return;
+            }
+            try (var destination = new ArchiveDestination(archive, last.get(), spoolLimit, settings, metrics)) {
+                resume(destination.log());
+                schedule.start(0, Optional.empty());
+                followAnyMember(destination);
+                return;
+            } catch (SupersededException e) {
+                settings.warnings().accept(String.valueOf(e.getMessage()));
+            }
+            archive.discardSpool();
+            standby.backOff();
+            last = Optional.empty();
+        }
+    }
+
     private void resume(LogWriter writer) {
+        chain = 0;
         if (writer.gap() == null) {
             var end = writer.committed().end();
             chain = writer.committed().chain();
@@ -108,9 +140,14 @@ public final class Recorder {
             }
             boolean failedFast = System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
             pauseMillis = failedFast ? Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS) : FIRST_PAUSE_MILLIS;
-            if (stopped.await(pauseMillis, TimeUnit.MILLISECONDS)) {
-                return;
-            }
+            // The commits may be the last of a lost cluster.
+            destination.flush();
+            do {
+                destination.poll();
+                if (stopped.await(pauseMillis, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            } while (destination.isFull());
         }
     }
 
@@ -159,8 +196,8 @@ public final class Recorder {
                         + header.end().revision() + " through " + endpoint);
     }
 
-    /// Receives watch responses. Returns why the member canceled the watch, or an empty string if the recorder was
-    /// stopped.
+    /// Receives watch responses. Returns why the watch ends although the member is reachable, or an empty string if
+    /// the recorder was stopped.
     private String receive(
             ResponseStream<WatchResponse> watch, Follower follower, BackgroundTasks tasks, Destination destination)
             throws IOException, InterruptedException {
@@ -191,6 +228,10 @@ public final class Recorder {
                 throw new UnavailableException("the watch has stalled at revision " + follower.revision());
             }
             follower.commitIfDue();
+            destination.poll();
+            if (destination.isFull()) {
+                return "the spool is full; waiting for uploads";
+            }
         }
         return "";
     }

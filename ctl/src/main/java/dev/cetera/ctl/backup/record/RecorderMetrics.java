@@ -1,24 +1,58 @@
 package dev.cetera.ctl.backup.record;
 
+import dev.cetera.ctl.backup.archive.Archive;
+import dev.cetera.ctl.backup.archive.Envelope;
 import java.math.BigDecimal;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// The state of a [Recorder], which its threads share, and its Prometheus text format. Thread-safe.
 public final class RecorderMetrics {
     private final AtomicLong gaps = new AtomicLong();
     private final AtomicLong snapshotFailures = new AtomicLong();
+    private final AtomicLong uploadFailures = new AtomicLong();
+    private final long startMillis = System.currentTimeMillis();
+    private volatile @Nullable Archive archive;
     private volatile long revision;
-    private volatile long completeMillis = System.currentTimeMillis();
+
+    // The end of the log in its destination, which for an archive is behind the commits. Guarded by `this`.
+    private long storedRevision;
+    private long completeMillis;
+
+    private volatile boolean standby;
     private volatile long clusterRevision;
     private volatile long snapshotMillis;
     private volatile boolean connected;
 
-    void committed(long newRevision, long newCompleteMillis) {
-        revision = newRevision;
-        completeMillis = newCompleteMillis;
+    /// Adds the metrics of an archive, and counts a revision as durable only when it is [#stored].
+    void recordTo(Archive destination) {
+        archive = destination;
     }
 
-    /// Returns the last revision that is durable in the log.
+    synchronized void committed(long newRevision, long newCompleteMillis) {
+        revision = newRevision;
+        if (archive == null || newRevision == storedRevision) {
+            storedRevision = newRevision;
+            completeMillis = newCompleteMillis;
+        }
+    }
+
+    synchronized void stored(Envelope last) {
+        if (last.sequence() > 0) {
+            storedRevision = last.header().end().revision();
+            completeMillis = Math.max(completeMillis, last.header().end().completeMillis());
+        }
+    }
+
+    void standby(boolean now) {
+        standby = now;
+    }
+
+    void countUploadFailure() {
+        uploadFailures.incrementAndGet();
+    }
+
+    /// Returns the last committed revision.
     long revision() {
         return revision;
     }
@@ -51,13 +85,24 @@ public final class RecorderMetrics {
     }
 
     String text() {
-        long lagMillis = Math.max(0, System.currentTimeMillis() - completeMillis);
+        var destination = archive;
+        if (destination == null) {
+            return logText();
+        }
+        return logText()
+                + metric("standby", "Whether this recorder waits while another one writes.", standby ? 1 : 0)
+                + metric("spool_bytes", "Size of the log that waits for its upload.", destination.pendingBytes())
+                + metric("upload_failures_total", "Uploads of the log that failed.", uploadFailures.get());
+    }
+
+    private synchronized String logText() {
+        long lagMillis = Math.max(0, System.currentTimeMillis() - (completeMillis == 0 ? startMillis : completeMillis));
         return metric("lag_seconds", "Time since the durable log last had every change.", seconds(lagMillis))
                 + metric(
                         "lag_revisions",
                         "Revisions that the cluster has reported and the durable log lacks.",
-                        Math.max(0, clusterRevision - revision))
-                + metric("revision", "The last revision in the durable log.", revision)
+                        Math.max(0, clusterRevision - storedRevision))
+                + metric("revision", "The last revision in the durable log.", storedRevision)
                 + metric("connected", "Whether a watch on a member is open.", connected ? 1 : 0)
                 + metric(
                         "last_snapshot_timestamp_seconds",

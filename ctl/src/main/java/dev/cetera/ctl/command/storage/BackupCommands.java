@@ -7,7 +7,10 @@ import java.util.List;
 
 /// The names and flags of the `backup` commands. Their actions are in other classes, which load only when they run.
 public final class BackupCommands {
-    private static final Flag FROM = Flag.text("from", "", "the backup directory");
+    static final Flag ENCRYPT_TO = Flag.list("encrypt-to", "", "encrypt to this age public key; may be repeated");
+    static final Flag IDENTITY = Flag.list("identity", "", "decrypt with the age private keys in this file");
+
+    private static final Flag FROM = Flag.text("from", "", "the backup: a directory, or s3://BUCKET/PREFIX");
 
     public static final Command<Session> BACKUP = Command.group(
             "backup <subcommand>",
@@ -15,35 +18,41 @@ public final class BackupCommands {
             List.of(),
             List.of(
                     Command.of(
-                            "run --to <directory> [options]",
+                            "run --to <backup> [options]",
                             "Records snapshots and every change until it is stopped",
                             session -> BackupRun.run(session),
-                            Flag.text("to", "", "the backup directory; created if absent"),
+                            Flag.text("to", "", "a directory, which is created if absent, or s3://BUCKET/PREFIX"),
+                            ENCRYPT_TO,
                             Flag.duration("snapshot-interval", "1h", "time between snapshots"),
                             Flag.duration("retention", "24h", "how far back a restore must reach; 0 keeps everything"),
                             Flag.duration(
                                     "hash-interval", "15m", "time between the hashes recorded for verify; 0 for none"),
-                            Flag.text("listen-metrics", "", "serve /metrics over HTTP at this host:port")),
+                            Flag.text("listen-metrics", "", "serve /metrics over HTTP at this host:port"),
+                            Flag.text("spool-dir", "", "where S3 and encrypted backups wait; below TMPDIR if omitted"),
+                            Flag.number("spool-limit", 1 << 30, "bytes in the spool at which recording pauses")),
                     Command.<Session>of(
-                                    "list --from <directory>",
+                                    "list --from <backup>",
                                     "Lists the restorable ranges",
                                     session -> BackupInspection.list(session),
-                                    FROM)
+                                    FROM,
+                                    IDENTITY)
                             .telling("""
                                     The simple output format has a line of comma-separated fields for each range:
                                     chain, cluster ID, first revision, last revision, first time, last time, snapshots, gap before.
                                     """),
                     Command.of(
-                            "verify --from <directory>",
+                            "verify --from <backup>",
                             "Checks all files, and compares a replay with the cluster's hashes",
                             session -> BackupInspection.verify(session),
-                            FROM),
+                            FROM,
+                            IDENTITY),
                     Command.of(
-                            "restore --from <directory> (--to-revision <revision> | --to-time <time>) [options]",
+                            "restore --from <backup> (--to-revision <revision> | --to-time <time>) [options]",
                             "Creates a member's data directory with the keys of a past moment",
                             session -> BackupRestore.run(session),
                             RestoreFlags.and(
                                     FROM,
+                                    IDENTITY,
                                     Flag.number("to-revision", 0, "the last revision to restore"),
                                     Flag.text(
                                             "to-time",
@@ -63,10 +72,11 @@ public final class BackupCommands {
                                             "10m",
                                             "TTL for leases whose own was not recorded"))),
                     Command.<Session>of(
-                                    "log --from <directory> [--prefix <prefix>] [options]",
+                                    "log --from <backup> [--prefix <prefix>] [options]",
                                     "Lists the recorded changes with their revisions and times",
                                     session -> BackupLog.run(session),
                                     FROM,
+                                    IDENTITY,
                                     Flag.text("prefix", "", "list only keys that start with this"),
                                     Flag.number("rev", 0, "the first revision to list"),
                                     Flag.text("since", "", "list only what was received from this RFC 3339 time on"),
@@ -79,7 +89,8 @@ public final class BackupCommands {
                             "revert --prefix <prefix> (--to-revision <revision> | --to-time <time>) [options]",
                             "Returns a prefix of the live cluster to a past moment",
                             session -> BackupRevert.run(session),
-                            Flag.text("from", "", "the backup directory; the cluster's own history if omitted"),
+                            Flag.text("from", "", "the backup; the cluster's own history if omitted"),
+                            IDENTITY,
                             Flag.text("prefix", "", "revert the keys that start with this"),
                             Flag.number("to-revision", 0, "the revision to return to"),
                             Flag.text("to-time", "", "return to what was received by this RFC 3339 time"),

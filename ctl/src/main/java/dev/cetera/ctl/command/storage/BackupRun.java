@@ -1,10 +1,13 @@
 package dev.cetera.ctl.command.storage;
 
 import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.archive.Archive;
+import dev.cetera.ctl.backup.archive.ArchiveCatalog;
 import dev.cetera.ctl.backup.record.MetricsServer;
 import dev.cetera.ctl.backup.record.Recorder;
 import dev.cetera.ctl.backup.record.RecorderMetrics;
 import dev.cetera.ctl.backup.record.RecorderSettings;
+import dev.cetera.ctl.backup.store.ObjectStore;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
@@ -14,6 +17,8 @@ import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -24,21 +29,27 @@ import java.util.regex.Pattern;
 final class BackupRun {
     private static final Pattern HOST_AND_PORT = Pattern.compile("(.*):(\\d{1,5})");
     private static final int MAX_PORT = 65_535;
+    private static final long MIN_SPOOL_BYTES = 1 << 20;
+
+    /// Runs a recorder on the destination.
+    private interface Recording {
+        void run(Recorder recorder) throws IOException, InterruptedException;
+    }
 
     private BackupRun() {}
 
     static void run(Session session) throws CommandException, IOException {
         var settings = settings(session);
+        var recording = recording(session);
         var metrics = new RecorderMetrics();
         if (!session.flags().text("listen-metrics").isEmpty()) {
             serve(session, metrics);
         }
-        var directory = Path.of(session.flags().text("to"));
         var recorder = new Recorder(settings, metrics);
         var done = new CompletableFuture<Recorder>();
         Thread.ofPlatform().name("backup").start(() -> {
             try {
-                recorder.run(Disk.real(), directory);
+                recording.run(recorder);
                 done.complete(recorder);
             } catch (Throwable e) { // the command must not outlive its recorder
                 done.completeExceptionally(e);
@@ -59,6 +70,45 @@ final class BackupRun {
                 case null, default -> new CommandException(ExitCode.ERROR, String.valueOf(e.getCause()));
             };
         }
+    }
+
+    /// A local directory without encryption has format 1, unless it already holds an archive.
+    private static Recording recording(Session session) throws CommandException, IOException {
+        var to = session.flags().text("to");
+        long spoolLimit = session.flags().number("spool-limit");
+        session.needs(spoolLimit >= MIN_SPOOL_BYTES, "--spool-limit must be at least " + MIN_SPOOL_BYTES);
+        var encryption = StoreFlags.encryption(session);
+        boolean remote = ObjectStore.isRemote(to);
+        var store = StoreFlags.store(session, remote ? to : Path.of(to).toAbsolutePath().normalize().toString());
+        if (!remote && !encryption.isOn() && !ArchiveCatalog.existsIn(store)) {
+            return recorder -> recorder.run(Disk.real(), Path.of(to));
+        }
+        var spool = spoolRoot(session);
+        return recorder -> {
+            try (var archive = Archive.open(store, encryption, Disk.real(), spool)) {
+                recorder.run(archive, spoolLimit);
+            }
+        };
+    }
+
+    /// The default has a fixed name, so that a restarted recorder finds it. Other users can predict that name.
+    private static Path spoolRoot(Session session) throws CommandException, IOException {
+        var given = session.flags().text("spool-dir");
+        if (!given.isEmpty()) {
+            return Path.of(given);
+        }
+        var temporary = session.terminal().temporaryDirectory();
+        var probe = Files.createTempFile(temporary, "ceteractl-", ".tmp");
+        var user = Files.getAttribute(probe, "unix:uid");
+        Files.delete(probe);
+        var root = temporary.resolve("ceteractl-spool-" + user);
+        Disk.real().createDirectories(root);
+        session.needs(
+                Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)
+                        && user.equals(Files.getAttribute(root, "unix:uid", LinkOption.NOFOLLOW_LINKS))
+                        && Disk.real().mode(root).equals(Disk.OWNER_ONLY_MODE),
+                root + " is not a private directory of this user; name another with --spool-dir");
+        return root;
     }
 
     private static RecorderSettings settings(Session session) throws CommandException, IOException {

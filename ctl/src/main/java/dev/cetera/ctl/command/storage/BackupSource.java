@@ -2,6 +2,9 @@ package dev.cetera.ctl.command.storage;
 
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.archive.ArchiveCatalog;
+import dev.cetera.ctl.backup.archive.ObjectCache;
+import dev.cetera.ctl.backup.store.ObjectStore;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
@@ -22,7 +25,7 @@ record BackupSource(Disk disk, Catalog catalog) {
         session.needs(!from.isEmpty(), command + " requires --from");
         var _ = session.format();
         try {
-            var source = read(from);
+            var source = read(session, from);
             var _ = source.catalog.restorable();
             return source;
         } catch (BackupException e) {
@@ -30,10 +33,23 @@ record BackupSource(Disk disk, Catalog catalog) {
         }
     }
 
-    private static BackupSource read(String from) throws IOException {
-        if (!Files.isDirectory(Path.of(from))) {
+    private static BackupSource read(Session session, String from) throws CommandException, IOException {
+        var decryption = StoreFlags.decryption(session);
+        boolean remote = ObjectStore.isRemote(from);
+        if (!remote && !Files.isDirectory(Path.of(from))) {
             throw new BackupException(from + " is not a directory");
         }
-        return new BackupSource(Disk.real(), Catalog.read(Disk.real(), Path.of(from)));
+        var store = StoreFlags.store(session, from);
+        boolean archive = ArchiveCatalog.existsIn(store);
+        if (!remote && !archive) {
+            return new BackupSource(Disk.real(), Catalog.read(Disk.real(), Path.of(from)));
+        }
+        var scratch = session.terminal().temporaryDirectory().toAbsolutePath();
+        var cache = StoreFlags.closing(session, new ObjectCache(Disk.real(), store, decryption, scratch));
+        // Without an archive, the prefix may hold a copy of a backup directory.
+        var catalog = archive
+                ? ArchiveCatalog.read(store)
+                : new Catalog(store.location(), Catalog.read(cache, ObjectCache.ROOT).chains());
+        return new BackupSource(cache, catalog);
     }
 }

@@ -2,6 +2,8 @@ package dev.cetera.ctl.command.storage;
 
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Maintenance;
+import dev.cetera.ctl.backup.store.Encryption;
+import dev.cetera.ctl.backup.store.ObjectStore;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.ProgressBar;
@@ -9,6 +11,7 @@ import dev.cetera.ctl.print.SnapshotPrinter;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.Progress;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.ctl.snapshot.SnapshotFile;
@@ -19,9 +22,11 @@ import dev.cetera.golang.GoHumanize;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.version.Feature;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -38,7 +43,8 @@ public final class SnapshotCommands {
                     Command.of(
                             "save <filename>",
                             "Saves a snapshot of a member's backend to a file",
-                            SnapshotCommands::save),
+                            SnapshotCommands::save,
+                            BackupCommands.ENCRYPT_TO),
                     Command.of(
                             "restore <filename> [options]",
                             "Creates a member's data directory from a snapshot",
@@ -57,11 +63,13 @@ public final class SnapshotCommands {
                                     Flag.bool(
                                             "skip-hash-check",
                                             false,
-                                            "do not verify the checksum; needed for a file copied from a data directory"))),
+                                            "do not verify the checksum; needed for a file copied from a data directory"),
+                                    BackupCommands.IDENTITY)),
                     Command.<Session>of(
                                     "status <filename>",
                                     "Shows the hash, revision, key count and size of a snapshot",
-                                    SnapshotCommands::status)
+                                    SnapshotCommands::status,
+                                    BackupCommands.IDENTITY)
                             .telling("""
                                     The simple output format is one line of comma-separated fields:
                                     hash, revision, total keys, total size.
@@ -79,6 +87,28 @@ public final class SnapshotCommands {
 
     private static void save(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "snapshot save expects one argument");
+        var encryption = StoreFlags.encryption(session);
+        var version = encryption.isOn() || ObjectStore.isRemote(session.word(0))
+                ? saveToStore(session, encryption)
+                : saveToFile(session);
+        session.say("Snapshot saved at " + session.word(0));
+        if (!version.isEmpty() && session.has(Feature.CTL_STORAGE_COLUMNS)) {
+            session.say("Server version " + version);
+        }
+    }
+
+    /// Returns the storage version, as does [#saveToFile].
+    private static String saveToStore(Session session, Encryption encryption) throws CommandException, IOException {
+        var destination = StoredSnapshot.of(session);
+        try (var snapshot = maintenance(session).snapshot()) {
+            destination.save(snapshot, encryption);
+            return snapshot.storageVersion();
+        } catch (EtcdException e) {
+            throw new CommandException(ExitCode.INTERRUPTED, RpcException.told(e));
+        }
+    }
+
+    private static String saveToFile(Session session) throws CommandException, IOException {
         var path = Path.of(session.word(0));
         var part = Path.of(session.word(0) + ".part");
         try {
@@ -103,10 +133,7 @@ public final class SnapshotCommands {
             throw new CommandException(
                     ExitCode.IO, "could not rename " + part + " to " + path + " (" + reason(e, "rename") + ")");
         }
-        session.say("Snapshot saved at " + session.word(0));
-        if (!version.isEmpty() && session.has(Feature.CTL_STORAGE_COLUMNS)) {
-            session.say("Server version " + version);
-        }
+        return version;
     }
 
     /// However long a snapshot takes, it has no limit but one that was meant for it: the variable of the
@@ -149,18 +176,23 @@ public final class SnapshotCommands {
 
     private static void status(Session session) throws CommandException {
         session.needs(session.words().size() == 1, "snapshot status requires exactly one argument");
-        var path = existingFile(session);
+        var _ = session.format();
         boolean storage = session.has(Feature.CTL_STORAGE_COLUMNS);
         try {
-            var status = SnapshotStatus.of(Disk.real(), path);
+            var stored = StoredSnapshot.isNeeded(session) ? StoredSnapshot.of(session) : null;
+            var path = stored == null ? existingFile(session) : Path.of(stored.name());
+            var disk = stored == null ? Disk.real() : stored.download();
+            var status = SnapshotStatus.of(disk, path);
             var scratch = session.terminal().temporaryDirectory();
-            long keys = storage ? KeyHistory.liveKeys(Disk.real(), path, scratch) : status.totalKeys();
+            long keys = storage ? KeyHistory.liveKeys(disk, path, scratch) : status.totalKeys();
             session.print(SnapshotPrinter.status(
                     status.hash(),
                     status.revision(),
                     keys,
                     status.totalSize(),
                     storage ? status.storageVersion() : null));
+        } catch (NoSuchFileException e) {
+            throw new CommandException(ExitCode.ERROR, reason(e, "stat"));
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
@@ -200,19 +232,35 @@ public final class SnapshotCommands {
         session.needs((bump > 0) == flags.is("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
         var destination = RestoreDestination.of(session);
         destination.restore(snap -> {
-            copy(session, Path.of(session.word(0)), snap);
+            copy(session, snap);
             return new RestoreDestination.Backend(bump, "");
         });
     }
 
-    private static void copy(Session session, Path from, Path snap) throws CommandException, IOException {
+    private static void copy(Session session, Path snap) throws CommandException, IOException {
+        try {
+            if (StoredSnapshot.isNeeded(session)) {
+                copy(session, StoredSnapshot.of(session).read(), snap, Progress.UNSEEN);
+                return;
+            }
+        } catch (NoSuchFileException e) {
+            throw new CommandException(ExitCode.INVALID_INPUT, reason(e, "open"));
+        }
+        var from = Path.of(session.word(0));
         if (!Files.exists(from)) {
             throw new CommandException(ExitCode.INVALID_INPUT, "open " + from + ": no such file or directory");
         }
-
-        var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
         try (var progress = session.progress(
-                ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoHumanize::bytes)) {
+                        ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoHumanize::bytes);
+                var in = Files.newInputStream(from)) {
+            copy(session, in, snap, progress);
+        }
+    }
+
+    private static void copy(Session session, InputStream from, Path snap, Progress progress)
+            throws CommandException, IOException {
+        var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
+        try {
             SnapshotFile.copy(from, snap.resolve("db"), checks, progress::add);
         } catch (SnapshotFile.MissingHashException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
@@ -222,7 +270,7 @@ public final class SnapshotCommands {
     }
 
     private static String reason(IOException e, String call) {
-        return e instanceof java.nio.file.NoSuchFileException missing
+        return e instanceof NoSuchFileException missing
                 ? call + " " + missing.getFile() + ": no such file or directory"
                 : IoErrors.of(e);
     }

@@ -1,0 +1,230 @@
+package dev.cetera.ctl.backup.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cetera.ctl.backup.BaseSnapshot;
+import dev.cetera.ctl.backup.Retention;
+import dev.cetera.ctl.backup.store.Encryption;
+import dev.cetera.ctl.backup.store.FileStreams;
+import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.ctl.backup.store.StoreException;
+import dev.cetera.ctl.backup.store.TemporaryFile;
+import dev.cetera.ctl.snapshot.SnapshotFile;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// A recorder's access to an archive: the store, the local spool and the encryption.
+///
+/// Three threads may use it at once: one that has the [writer][#writer], one that [uploads][#uploadNext], and one for
+/// snapshots and retention. [#resume], [#discardSpool] and [#close] need it to be otherwise unused.
+public final class Archive implements Closeable {
+    /// When a snapshot was added, and the auth fingerprint that it was added with. The fingerprint differs from that
+    /// one if the recipients have changed since.
+    public record SnapshotInfo(Instant time, long auth) {}
+
+    private final Disk disk;
+    private final ObjectStore store;
+    private final Encryption encryption;
+    private final Spool spool;
+    private final Uploader uploader;
+
+    /// The snapshots that were old enough when retention last ran.
+    private List<SnapshotName> retained = List.of();
+
+    private Archive(Disk disk, ObjectStore store, Encryption encryption, Spool spool) {
+        this.disk = disk;
+        this.store = store;
+        this.encryption = encryption;
+        this.spool = spool;
+        this.uploader = new Uploader(store, spool, encryption.isOn());
+    }
+
+    /// Opens a spool for the store below `spoolRoot`, without accessing the store yet.
+    public static Archive open(ObjectStore store, Encryption encryption, Disk disk, Path spoolRoot) throws IOException {
+        var digest = SnapshotFile.sha256().digest((store.location() + " " + encryption.isOn()).getBytes(UTF_8));
+        var spool = Spool.open(disk, spoolRoot, HexFormat.of().formatHex(digest, 0, Long.BYTES));
+        return new Archive(disk, store, encryption, spool);
+    }
+
+    public String location() {
+        return store.location();
+    }
+
+    public Path spoolDirectory() {
+        return spool.directory();
+    }
+
+    /// Checks the store, and returns the end of the log if this recorder wrote it. If the store is down, the spool is
+    /// trusted until the first upload.
+    public Optional<Envelope> resume(Consumer<String> warnings) throws IOException {
+        try {
+            uploader.reconcile();
+        } catch (SupersededException _) {
+            uploader.discard();
+        } catch (StoreException e) {
+            if (!e.isTemporary() || spool.last().isEmpty()) {
+                throw e;
+            }
+            warnings.accept(e.getMessage() + "; continuing in the spool");
+        }
+        return spool.last();
+    }
+
+    /// Returns the envelope of the store's last log object.
+    ///
+    /// @param known an earlier result or [Envelope#NONE], which shortens the listing
+    public Envelope last(Envelope known) throws IOException {
+        var name = lastName(known);
+        return name.isEmpty() ? Envelope.NONE : Envelope.read(store, name.get());
+    }
+
+    /// As [#last], but also reads that object, and marks the result as damaged if the body is.
+    public Envelope checkedLast(Envelope known) throws IOException {
+        var name = lastName(known);
+        var last = name.isEmpty() ? Envelope.NONE : Envelope.read(store, name.get());
+        if (name.isEmpty() || last.damaged()) {
+            return last;
+        }
+        try (var object = store.read(name.get().text())) {
+            return last.describes(object) ? last : last.asDamaged();
+        }
+    }
+
+    private Optional<LogName> lastName(Envelope known) throws IOException {
+        var names = LogName.list(store, known.sequence());
+        if (names.isEmpty() && known.sequence() > 0) {
+            names = LogName.list(store, 0);
+        }
+        return names.reversed().stream().findFirst();
+    }
+
+    /// Returns a writer that continues after the result of [#resume] or, with an empty spool, of [#checkedLast].
+    public ArchiveWriter writer(Envelope last, LongSupplier nanoTime) throws IOException {
+        var scratch = temporaryFile();
+        try {
+            return new ArchiveWriter(spool, encryption, scratch, nanoTime, last);
+        } catch (IOException e) {
+            scratch.close();
+            throw e;
+        }
+    }
+
+    public TemporaryFile temporaryFile() throws IOException {
+        return new TemporaryFile(disk, spool.directory());
+    }
+
+    /// Uploads the next log object. Returns false if there is none.
+    ///
+    /// @throws SupersededException if the spool must be [discarded][#discardSpool]
+    public boolean uploadNext() throws IOException {
+        return uploader.uploadNext();
+    }
+
+    public void discardSpool() throws IOException {
+        uploader.discard();
+    }
+
+    /// Returns the last object of this recorder's log that is known to be in the store.
+    public Envelope stored() {
+        return spool.stored();
+    }
+
+    /// Returns the size of the objects that wait for their upload; 0 for none.
+    public long pendingBytes() {
+        return spool.pendingBytes();
+    }
+
+    /// Waits for at most `limit` until a condition on [#stored] or [#pendingBytes] holds.
+    public void await(BooleanSupplier done, Duration limit) throws InterruptedException {
+        spool.await(done, limit);
+    }
+
+    /// Whether the store has this recorder's log up to a revision of a chain. Only then may that revision's snapshot
+    /// be added: until then, another recorder may give the chain's number to another history.
+    public boolean hasLog(int chain, long revision) {
+        var header = spool.stored().header();
+        return header.chain() == chain && header.end().revision() >= revision;
+    }
+
+    /// Uploads a verified snapshot, for which [#hasLog] must hold.
+    public BaseSnapshot addSnapshot(int chain, long revision, Instant time, long auth, DiskFile file)
+            throws IOException {
+        if (!hasLog(chain, revision)) {
+            throw new IllegalStateException("a snapshot of revision " + revision + " is ahead of the stored log");
+        }
+        var name = new SnapshotName(chain, revision, time, auth ^ recipientsDigest(), encryption.isOn());
+        long size = file.size();
+        store.put(name.text(), size, encryption.of(FileStreams.input(file, 0, size)::transferTo));
+        return name.snapshot();
+    }
+
+    public Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException {
+        return SnapshotName.list(store).reversed().stream()
+                .filter(name -> name.chain() == chain)
+                .findFirst()
+                .map(name -> new SnapshotInfo(name.time(), name.fingerprint() ^ recipientsDigest()));
+    }
+
+    private long recipientsDigest() {
+        return ByteBuffer.wrap(SnapshotFile.sha256().digest(encryption.recipientBytes())).getLong();
+    }
+
+    /// Frees the space of the uploads that a crash has interrupted.
+    public void removeUnfinished() throws IOException {
+        store.removeUnfinished(SnapshotName.PREFIX);
+    }
+
+    /// Applies [Retention] and returns the number of deleted objects. A snapshot counts as intact, because it was
+    /// verified before its upload and a recorder cannot decrypt it. The last two log objects always stay, since
+    /// uploads are checked against them.
+    public int expire(Instant cutoff) throws IOException {
+        var old = oldSnapshots(cutoff);
+        if (old.equals(retained)) {
+            return 0; // spares the long listing of the log
+        }
+        var catalog = ArchiveCatalog.read(store);
+        long newest = catalog.chains().stream()
+                .flatMap(chain -> chain.segments().stream())
+                .mapToLong(segment -> sequence(segment.path()))
+                .max()
+                .orElse(0);
+        var expired = Retention.select(catalog, cutoff, _ -> true);
+        var paths = new ArrayList<>(expired.snapshots());
+        expired.segments().stream().filter(path -> sequence(path) < newest - 1).forEach(paths::add);
+        for (var path : paths) {
+            store.delete(path.toString());
+        }
+        retained = old.stream()
+                .filter(name -> !expired.snapshots().contains(Path.of(name.text())))
+                .toList();
+        return paths.size();
+    }
+
+    private List<SnapshotName> oldSnapshots(Instant cutoff) throws IOException {
+        return SnapshotName.list(store).stream()
+                .filter(name -> !name.time().isAfter(cutoff))
+                .toList();
+    }
+
+    private static long sequence(Path logObject) {
+        return LogName.parse(logObject.toString()).orElseThrow().sequence();
+    }
+
+    @Override
+    public void close() throws IOException {
+        spool.close();
+    }
+}

@@ -1,0 +1,193 @@
+package dev.cetera.ctl.backup.archive;
+
+import dev.cetera.ctl.backup.store.DirectoryStore;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
+import dev.cetera.disk.LockKind;
+import dev.cetera.disk.OpenMode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/// The log objects that wait for their upload, as durable files with their final names and bytes. The newest uploaded
+/// one stays too: it tells a restarted recorder where the log ends and that it was the active one, even while the
+/// store is down. One thread adds objects and another uploads them. Guarded by `this`.
+final class Spool implements Closeable {
+    /// The least size that an object counts as, which bounds the number of objects.
+    private static final long MIN_OBJECT_BYTES = 64 << 10;
+
+    private static final String UNFINISHED = "object.part";
+
+    /// A spooled object.
+    record Entry(LogName name, Envelope envelope) {}
+
+    private final Disk disk;
+    private final Path directory;
+    private final DiskFile lock;
+    private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+
+    /// The last object that is known to be in the store.
+    private Envelope stored = Envelope.NONE;
+
+    /// The counted size of the entries after `stored`. Volatile, so that reading it never waits for the disk.
+    private volatile long pendingBytes;
+
+    private Spool(Disk disk, Path directory, DiskFile lock) {
+        this.disk = disk;
+        this.directory = directory;
+        this.lock = lock;
+    }
+
+    /// Opens the first of the directories `NAME-1`, `NAME-2`, ... below `root` that no other recorder has locked.
+    static Spool open(Disk disk, Path root, String name) throws IOException {
+        for (int number = 1; ; number++) {
+            var directory = root.resolve(name + "-" + number);
+            DirectoryStore.createDurably(disk, directory);
+            var spool = new Spool(disk, directory, disk.open(directory.resolve(DirectoryStore.LOCK), OpenMode.CREATE));
+            try {
+                if (spool.lock.tryLock(LockKind.FLOCK)) {
+                    spool.load();
+                    return spool;
+                }
+            } catch (IOException e) {
+                spool.close();
+                throw e;
+            }
+            spool.close();
+        }
+    }
+
+    /// Keeps the objects up to the first that is damaged or does not follow the one before it.
+    private synchronized void load() throws IOException {
+        var files = new DirectoryStore(disk, directory);
+        boolean intact = true;
+        for (var name : LogName.list(files, 0)) {
+            var envelope = Envelope.read(files, name);
+            intact &= !envelope.damaged()
+                    && (entries.isEmpty() || entries.getLast().envelope.id() == envelope.previousId());
+            if (intact) {
+                entries.add(new Entry(name, envelope));
+            } else {
+                files.delete(name.text());
+            }
+        }
+        // This also makes a killed recorder's last rename durable.
+        files.delete(UNFINISHED);
+        changed();
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /// Writes an object's body at [Envelope#BYTES], and returns its envelope.
+    interface Body {
+        Envelope writeTo(DiskFile file) throws IOException;
+    }
+
+    /// Adds the next object and returns its envelope.
+    Envelope add(LogName name, Body body) throws IOException {
+        var temporary = directory.resolve(UNFINISHED);
+        Envelope envelope;
+        try (var file = disk.open(temporary, OpenMode.CREATE)) {
+            file.truncate(0);
+            envelope = body.writeTo(file);
+            file.write(envelope.encode(), 0);
+            file.sync();
+        }
+        disk.rename(temporary, directory.resolve(name.text()));
+        disk.syncDirectory(directory);
+        synchronized (this) {
+            entries.add(new Entry(name, envelope));
+            changed();
+        }
+        return envelope;
+    }
+
+    DiskFile read(Entry entry) throws IOException {
+        return disk.open(directory.resolve(entry.name.text()), OpenMode.READ);
+    }
+
+    synchronized Optional<Envelope> first() {
+        return Optional.ofNullable(entries.peekFirst()).map(Entry::envelope);
+    }
+
+    synchronized Optional<Envelope> last() {
+        return Optional.ofNullable(entries.peekLast()).map(Entry::envelope);
+    }
+
+    /// Whether an object is one of the spool's, or the one that they follow.
+    synchronized boolean continues(Envelope other) {
+        return entries.stream()
+                .map(Entry::envelope)
+                .anyMatch(own -> (own.sequence() == other.sequence() && own.id() == other.id())
+                        || (own.sequence() == other.sequence() + 1 && own.previousId() == other.id()));
+    }
+
+    /// Returns the oldest object that is not known to be in the store.
+    synchronized Optional<Entry> nextPending() {
+        return pending().findFirst();
+    }
+
+    long pendingBytes() {
+        return pendingBytes;
+    }
+
+    private synchronized void changed() {
+        pendingBytes = pending()
+                .mapToLong(entry -> Math.max(MIN_OBJECT_BYTES, Envelope.BYTES + entry.envelope.bodyBytes()))
+                .sum();
+        notifyAll();
+    }
+
+    private Stream<Entry> pending() {
+        return entries.stream().filter(entry -> entry.envelope.sequence() > stored.sequence());
+    }
+
+    synchronized Envelope stored() {
+        return stored;
+    }
+
+    /// Records the store's last object, which the spool [continues][#continues], and deletes those before it.
+    synchronized void markStored(Envelope last) throws IOException {
+        stored = last;
+        changed();
+        while (!entries.isEmpty() && entries.getFirst().envelope.sequence() < last.sequence()) {
+            delete(entries.getFirst());
+            entries.removeFirst();
+        }
+    }
+
+    /// Waits for at most `limit` until a condition on the spool holds.
+    synchronized void await(BooleanSupplier done, Duration limit) throws InterruptedException {
+        long deadline = System.nanoTime() + limit.toNanos();
+        while (!done.getAsBoolean() && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+    }
+
+    synchronized void clear() throws IOException {
+        stored = Envelope.NONE;
+        while (!entries.isEmpty()) {
+            delete(entries.getLast());
+            entries.removeLast();
+        }
+        changed();
+    }
+
+    /// Syncs each deletion, so that the files are consecutive after any crash.
+    private void delete(Entry entry) throws IOException {
+        new DirectoryStore(disk, directory).delete(entry.name.text());
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

@@ -1,0 +1,116 @@
+package dev.cetera.ctl.backup.store;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.HttpURLConnection;
+import java.nio.file.NoSuchFileException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLHandshakeException;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+
+/// Runs the requests to one bucket, with a time limit, and turns their failures into I/O exceptions. The SDK retries
+/// each request. Thread-safe.
+record S3Bucket(S3Client client, String name) {
+    private static final Duration BASE_LIMIT = Duration.ofSeconds(90);
+
+    /// The upload rate below which a request is abandoned.
+    private static final long MIN_BYTES_PER_SECOND = 32 << 10;
+
+    private static final int TOO_MANY_REQUESTS = 429;
+
+    /// Runs a request on a virtual thread, whose socket operations end at an interrupt, unlike a platform thread's.
+    ///
+    /// @param key for messages
+    /// @param bytes the size of the upload
+    /// @throws NoSuchFileException if the key does not exist
+    <T> T call(String key, long bytes, Function<S3Client, T> request) throws IOException {
+        long seconds = BASE_LIMIT.toSeconds() + bytes / MIN_BYTES_PER_SECOND;
+        var task = new FutureTask<>(() -> request.apply(client));
+        Thread.ofVirtual().name("s3").start(task);
+        try {
+            return task.get(seconds, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
+        } catch (TimeoutException e) {
+            throw new StoreException(url(key) + ": no response within " + seconds + " s", true);
+        } catch (ExecutionException e) {
+            throw failure(url(key), Objects.requireNonNullElse(e.getCause(), e));
+        } finally {
+            task.cancel(true);
+        }
+    }
+
+    String url(String key) {
+        return "s3://" + name + "/" + key;
+    }
+
+    static RequestBody body(ObjectStore.Source source) {
+        return RequestBody.fromContentProvider(source.stream()::get, source.size(), "application/octet-stream");
+    }
+
+    /// Returns the `Content-MD5` of an upload, by which the store rejects data that was damaged in transit.
+    static String md5(ObjectStore.Source source) throws IOException {
+        try (var in = source.stream().get()) {
+            var digest = MessageDigest.getInstance("MD5");
+            var chunk = new byte[1 << 16];
+            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+                digest.update(chunk, 0, count);
+            }
+            return Base64.getEncoder().encodeToString(digest.digest());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e); // every JDK provides MD5
+        }
+    }
+
+    private static IOException failure(String url, Throwable failure) {
+        if (failure instanceof AwsServiceException refusal && refusal.awsErrorDetails() != null) {
+            var code = Objects.requireNonNullElse(refusal.awsErrorDetails().errorCode(), "");
+            if (code.equals("NoSuchKey")) {
+                return new NoSuchFileException(url);
+            }
+            int status = refusal.statusCode();
+            boolean temporary = status >= HttpURLConnection.HTTP_INTERNAL_ERROR
+                    || status == HttpURLConnection.HTTP_CONFLICT
+                    || status == TOO_MANY_REQUESTS
+                    || code.equals("RequestTimeout");
+            var text = Objects.requireNonNullElse(refusal.awsErrorDetails().errorMessage(), "request failed");
+            return new StoreException(url + ": " + text + " (" + (status + " " + code).strip() + ")", temporary);
+        }
+        var message = String.valueOf(failure.getMessage());
+        if (failure instanceof SdkClientException && message.startsWith("Unable to load credentials from any")) {
+            return new StoreException(url + ": " + withoutCredentials(message), false);
+        }
+        boolean temporary = false;
+        for (var cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof SSLHandshakeException) {
+                var hint = String.valueOf(cause.getMessage()).contains("PKIX") ? "; AWS_CA_BUNDLE names a CA" : "";
+                return new StoreException(url + ": TLS: " + cause.getMessage() + hint, hint.isEmpty());
+            }
+            temporary |= cause instanceof IOException;
+        }
+        return new StoreException(url + ": " + message.replaceFirst(" \\(SDK Attempt Count.*", ""), temporary);
+    }
+
+    /// Shortens the SDK's list of all providers to the one that was configured, if it can be told.
+    private static String withoutCredentials(String message) {
+        var webIdentity = Pattern.compile("WebIdentityTokenCredentialsProvider\\(\\): (.*?), ProfileCredentialsProvider")
+                .matcher(message);
+        return webIdentity.find() && !webIdentity.group(1).contains("AWS_WEB_IDENTITY_TOKEN_FILE")
+                ? "web identity: " + webIdentity.group(1)
+                : "no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile or a web identity";
+    }
+}

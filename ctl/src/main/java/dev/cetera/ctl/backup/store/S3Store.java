@@ -1,0 +1,150 @@
+package dev.cetera.ctl.backup.store;
+
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/// An [ObjectStore] below a prefix of an S3 bucket. It relies on S3's consistent reads and listings, and on
+/// `If-None-Match` for uploads.
+final class S3Store implements ObjectStore {
+    private static final Pattern URL = Pattern.compile("s3://([A-Za-z0-9][A-Za-z0-9._-]*)(?:/+(.*?))?/*");
+    private static final int RANGE_NOT_SATISFIABLE = 416;
+
+    private final S3Bucket bucket;
+
+    /// Empty, or ends with a slash.
+    private final String directory;
+
+    private S3Store(S3Bucket bucket, String directory) {
+        this.bucket = bucket;
+        this.directory = directory;
+    }
+
+    static ObjectStore open(String url, Map<String, String> environment) throws IOException {
+        var parts = URL.matcher(url);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(GoStrconv.quote(url) + ": expected s3://BUCKET/PREFIX");
+        }
+        var prefix = Objects.requireNonNullElse(parts.group(2), "");
+        try {
+            var client = new S3Settings(environment, ProfileFile.defaultProfileFile()).client();
+            return new S3Store(new S3Bucket(client, parts.group(1)), prefix.isEmpty() ? "" : prefix + "/");
+        } catch (SdkException e) {
+            throw new IllegalArgumentException("AWS settings: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public String location() {
+        var url = bucket.url(directory);
+        return url.substring(0, url.length() - 1);
+    }
+
+    @Override
+    public List<String> list(String prefix, String after) throws IOException {
+        var request = ListObjectsV2Request.builder()
+                .bucket(bucket.name())
+                .prefix(directory + prefix)
+                .delimiter("/")
+                .startAfter(after.isEmpty() ? null : directory + after);
+        var names = new ArrayList<String>();
+        while (true) {
+            var page = bucket.call(directory, 0, s3 -> s3.listObjectsV2(request.build()));
+            page.contents().forEach(object -> names.add(object.key().substring(directory.length())));
+            if (!Boolean.TRUE.equals(page.isTruncated())) {
+                names.sort(null);
+                return names;
+            }
+            request.continuationToken(page.nextContinuationToken());
+        }
+    }
+
+    @Override
+    public InputStream read(String name) throws IOException {
+        return new S3Download(bucket, directory + name);
+    }
+
+    @Override
+    public byte[] readStart(String name, int length) throws IOException {
+        var key = directory + name;
+        var bytes = bucket.call(key, 0, s3 -> {
+            try {
+                return s3.getObjectAsBytes(get -> get.bucket(bucket.name()).key(key).range("bytes=0-" + (length - 1)))
+                        .asByteArray();
+            } catch (S3Exception e) {
+                if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+                    return new byte[0];
+                }
+                throw e;
+            }
+        });
+        return Arrays.copyOf(bytes, Math.min(length, bytes.length));
+    }
+
+    @Override
+    public boolean create(String name, Source source) throws IOException {
+        var key = directory + name;
+        var md5 = S3Bucket.md5(source);
+        return bucket.call(key, source.size(), s3 -> {
+            try {
+                var _ = s3.putObject(
+                        put -> put.bucket(bucket.name()).key(key).ifNoneMatch("*").contentMD5(md5),
+                        S3Bucket.body(source));
+                return true;
+            } catch (S3Exception e) {
+                if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
+                    return false;
+                }
+                throw e;
+            }
+        });
+    }
+
+    @Override
+    public void put(String name, long expectedSize, Content content) throws IOException {
+        var upload = new S3Upload(bucket, directory + name, expectedSize);
+        try {
+            content.writeTo(upload);
+            upload.complete();
+        } finally {
+            upload.abort();
+        }
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+        var key = directory + name;
+        var _ = bucket.call(key, 0, s3 -> s3.deleteObject(delete -> delete.bucket(bucket.name()).key(key)));
+    }
+
+    /// Handles one page of uploads, which is enough for a caller that repeats it.
+    @Override
+    public void removeUnfinished(String prefix) throws IOException {
+        var request = ListMultipartUploadsRequest.builder()
+                .bucket(bucket.name())
+                .prefix(directory + prefix)
+                .delimiter("/")
+                .build();
+        for (var upload : bucket.call(directory, 0, s3 -> s3.listMultipartUploads(request)).uploads()) {
+            var _ = bucket.call(upload.key(), 0, s3 -> s3.abortMultipartUpload(
+                    abort -> abort.bucket(bucket.name()).key(upload.key()).uploadId(upload.uploadId())));
+        }
+    }
+
+    @Override
+    public void close() {
+        bucket.client().close();
+    }
+}

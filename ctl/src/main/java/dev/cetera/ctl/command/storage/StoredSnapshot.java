@@ -1,0 +1,71 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.client.Snapshot;
+import dev.cetera.ctl.backup.store.Decryption;
+import dev.cetera.ctl.backup.store.DirectoryStore;
+import dev.cetera.ctl.backup.store.Encryption;
+import dev.cetera.ctl.backup.store.FileStreams;
+import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.ctl.backup.store.TemporaryFile;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.snapshot.SnapshotFile;
+import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/// The snapshot that the argument of a `snapshot` command names, if it is in S3 or encrypted. Confined to the thread
+/// that runs the command.
+record StoredSnapshot(Session session, ObjectStore store, String name) {
+    private static final Pattern KEY = Pattern.compile("(s3://[^/]+(?:/.*)?)/([^/]+)");
+
+    static StoredSnapshot of(Session session) throws CommandException, IOException {
+        var argument = session.word(0);
+        if (ObjectStore.isRemote(argument)) {
+            var parts = KEY.matcher(argument);
+            session.needs(parts.matches(), GoStrconv.quote(argument) + ": expected s3://BUCKET/KEY");
+            return new StoredSnapshot(session, StoreFlags.store(session, parts.group(1)), parts.group(2));
+        }
+        var path = Path.of(argument).toAbsolutePath();
+        var directory = Objects.requireNonNullElse(path.getParent(), path);
+        return new StoredSnapshot(
+                session, new DirectoryStore(Disk.real(), directory), String.valueOf(path.getFileName()));
+    }
+
+    /// Whether the argument needs this class to be read.
+    static boolean isNeeded(Session session) throws IOException {
+        return ObjectStore.isRemote(session.word(0)) || Decryption.isEncrypted(Path.of(session.word(0)));
+    }
+
+    /// Stores a member's snapshot. An incomplete one never gets the name.
+    void save(Snapshot snapshot, Encryption encryption) throws IOException {
+        int first = snapshot.read();
+        session.log("clientv3: opened snapshot stream; downloading");
+        store.put(name, snapshot.remaining(), encryption.of(out -> {
+            out.write(first);
+            long size = 1 + snapshot.transferTo(out);
+            session.log("clientv3: completed snapshot read; closing");
+            if (!SnapshotFile.hasHash(size)) {
+                throw new IOException("sha256 checksum not found [bytes: " + size + "]");
+            }
+        }));
+    }
+
+    /// Returns the decrypted bytes, which are closed with the session.
+    InputStream read() throws CommandException, IOException {
+        var decryption = StoreFlags.decryption(session);
+        return decryption.open(Path.of(name), StoreFlags.closing(session, store.read(name)));
+    }
+
+    /// Downloads and decrypts the snapshot, and returns a disk on which its name opens the result.
+    Disk download() throws CommandException, IOException {
+        var in = read();
+        var file = StoreFlags.closing(session, new TemporaryFile(Disk.real(), session.terminal().temporaryDirectory()));
+        var _ = FileStreams.write(file.file(), 0, in::transferTo);
+        return file.on(Path.of(name));
+    }
+}

@@ -1,0 +1,407 @@
+package dev.cetera.ctl.backup.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.Chain;
+import dev.cetera.ctl.backup.Gap;
+import dev.cetera.ctl.backup.ModelCluster;
+import dev.cetera.ctl.backup.Position;
+import dev.cetera.ctl.backup.Replay;
+import dev.cetera.ctl.backup.RestorePoint;
+import dev.cetera.ctl.backup.SegmentHeader;
+import dev.cetera.ctl.backup.Verification;
+import dev.cetera.ctl.backup.store.AgeKey;
+import dev.cetera.ctl.backup.store.Decryption;
+import dev.cetera.ctl.backup.store.DirectoryStore;
+import dev.cetera.ctl.backup.store.Encryption;
+import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.ctl.backup.store.StoreException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.disk.Fault;
+import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.disk.UnsyncedDisk;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// An archive under crashes, failed requests, competing recorders, damage and encryption.
+final class ArchiveTest {
+    private static final Path SPOOL = Path.of("/spool");
+    private static final List<String> LOG = List.of("2: a", "3: b c", "4: -a b", "5: d", "6: -b -c", "7: secret-key");
+
+    private final ModelCluster cluster = new ModelCluster()
+            .txn("a=1")
+            .txn("b=1", "c=1")
+            .txn("-a", "b=2")
+            .txn("d=1")
+            .txn("-b", "-c")
+            .txn("secret-key=secret-value");
+    private final ModelStore store = new ModelStore();
+    private final List<String> warnings = new ArrayList<>();
+    private final Path root;
+    private Encryption encryption = Encryption.NONE;
+    private Decryption decryption = Decryption.with(List.of());
+    private long nanos;
+    private long sealed;
+
+    ArchiveTest(@TempDir Path root) throws IOException {
+        this.root = root;
+    }
+
+    /// An active recorder without its threads. It takes over at once if its spool does not continue the log.
+    private final class Active implements Closeable {
+        final Archive archive;
+        final ArchiveWriter writer;
+
+        Active(ObjectStore to, Disk disk) throws IOException {
+            archive = Archive.open(to, encryption, disk, SPOOL);
+            try {
+                var own = archive.resume(warnings::add);
+                writer = archive.writer(own.isPresent() ? own.get() : archive.checkedLast(Envelope.NONE), () -> nanos);
+            } catch (StoreException | BackupException e) {
+                archive.close();
+                throw e;
+            }
+        }
+
+        Active() throws IOException {
+            this(store, new FakeDisk(1));
+        }
+
+        long revision() throws IOException {
+            if (writer.gap() != null) {
+                writer.startChain(ModelCluster.ID, cluster.position(1));
+            }
+            return writer.committed().end().revision();
+        }
+
+        /// Commits up to a revision after the upload interval, which seals an object.
+        Active log(long upTo) throws IOException {
+            nanos += ArchiveWriter.INTERVAL.toNanos();
+            cluster.log(writer, Math.max(revision(), upTo));
+            return this;
+        }
+
+        Active upload() throws IOException {
+            return archive.uploadNext() ? upload() : this;
+        }
+
+        Active snapshot(long revision) throws IOException {
+            try (var file = archive.temporaryFile()) {
+                file.file().write(ByteBuffer.wrap(cluster.snapshotBytes(revision)), 0);
+                int chain = writer.committed().chain();
+                var _ = archive.addSnapshot(chain, revision, ModelCluster.time(revision), 42, file.file());
+            }
+            return this;
+        }
+
+        @Override
+        public void close() throws IOException {
+            try (archive) {
+                writer.close();
+            }
+        }
+    }
+
+    /// Continues the backup up to revision 7, with snapshots at 1, 3 and 5.
+    private void record(ObjectStore to, Disk disk, boolean retention) throws IOException {
+        try (var active = new Active(to, disk)) {
+            for (long revision = active.revision(); revision <= 7; revision++) {
+                active.log(revision);
+                sealed = revision;
+                if (revision % 2 == 1) {
+                    active.upload();
+                }
+                if (revision % 2 == 1 && revision < 7) {
+                    active.snapshot(revision);
+                }
+            }
+            if (retention) {
+                var _ = active.archive.expire(ModelCluster.time(4));
+            }
+        }
+    }
+
+    private Chain chain(ObjectStore from) throws IOException {
+        return ArchiveCatalog.read(from).chains().getLast();
+    }
+
+    private ObjectCache cache(ObjectStore from) {
+        var disk = new FakeDisk(1);
+        return new ObjectCache(disk, from, decryption, Path.of("/"));
+    }
+
+    private List<String> log(ObjectStore from) throws IOException {
+        try (var cache = cache(from)) {
+            return ModelCluster.logOf(cache, chain(from));
+        }
+    }
+
+    private Replay.Result restore(long revision) throws IOException {
+        var db = root.resolve("db");
+        Files.deleteIfExists(db);
+        try (var cache = new ObjectCache(new UnsyncedDisk(Disk.real()), store, decryption, root)) {
+            var point = RestorePoint.atRevision(ArchiveCatalog.read(store).restorable(), revision);
+            var result = Replay.to(cache, point, db, new Replay.Options(false, 600), warnings::add);
+            assertThat(ModelCluster.keysIn(db)).isEqualTo(cluster.keys(revision));
+            return result;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CRASH", "SHORT_WRITE"})
+    void aDiskFaultAtAnyOperationLosesNoSealedRevision(Fault fault) throws IOException {
+        var directory = Path.of("/backup");
+        var whole = new FakeDisk(1);
+        record(new DirectoryStore(whole, directory), whole, true);
+        for (long operation = 1; operation <= whole.operations(); operation++) {
+            sealed = 0;
+            var disk = new FakeDisk(operation);
+            disk.failAt(operation, fault);
+            assertThatThrownBy(() -> record(new DirectoryStore(disk, directory), disk, true))
+                    .isInstanceOfAny(IOException.class, SimulatedCrash.class);
+            long promised = sealed;
+
+            for (var after : List.of(disk.kill(), disk.crash())) {
+                var files = new DirectoryStore(after, directory);
+                for (var chain : ArchiveCatalog.read(files).chains()) {
+                    assertThat(chain.problems()).as("at %d", operation).isEmpty();
+                }
+                try (var active = new Active(files, after)) {
+                    assertThat(active.revision()).as("at %d", operation).isGreaterThanOrEqualTo(promised);
+                    active.log(7).upload();
+                }
+                assertThat(chain(files).number()).isEqualTo(1);
+                var log = log(files);
+                assertThat(LOG).endsWith(log.toArray(String[]::new));
+                assertThat(log).hasSizeGreaterThanOrEqualTo(4);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anyRequestMayFailBeforeOrAfterItsEffect(boolean afterEffect) throws IOException {
+        var counting = new ModelStore();
+        try (var active = new Active(counting, new FakeDisk(1))) {
+            int before = counting.requests;
+            active.log(3).log(5).log(7).upload();
+            for (int request = 1; request <= counting.requests - before; request++) {
+                var failing = new ModelStore();
+                try (var other = new Active(failing, new FakeDisk(1))) {
+                    failing.failingRequest = failing.requests + request;
+                    failing.failsAfterEffect = afterEffect;
+                    other.log(3).log(5).log(7);
+                    assertThatThrownBy(other::upload).isInstanceOf(StoreException.class);
+                    assertThat(other.upload().archive.pendingBytes()).isZero();
+                }
+                assertThat(log(failing)).isEqualTo(LOG);
+            }
+        }
+    }
+
+    @Test
+    void aRestartWhileTheStoreIsDownContinuesInTheSpool() throws IOException {
+        var disk = new FakeDisk(1);
+        var first = new Active(store, disk).log(3).upload();
+        store.down = true;
+        first.log(5);
+        try (var second = new Active(store, disk.crash())) {
+            assertThat(second.revision()).isEqualTo(5);
+            assertThatThrownBy(() -> second.log(7).upload()).isInstanceOf(StoreException.class);
+            assertThatThrownBy(Active::new).isInstanceOf(StoreException.class);
+            store.down = false;
+            second.upload();
+        }
+        assertThat(log(store)).isEqualTo(LOG);
+    }
+
+    @Test
+    void objectsAreFiveSecondsApartAndAnIdleLogHasNone() throws IOException {
+        try (var active = new Active().log(2).upload()) {
+            nanos += ArchiveWriter.INTERVAL.toNanos() - 1;
+            cluster.log(active.writer, 3);
+            assertThat(active.archive.pendingBytes()).isZero();
+            nanos++;
+            active.writer.sealIfDue(false);
+            assertThat(active.upload().archive.hasLog(1, 3)).isTrue();
+
+            int requests = store.requests;
+            active.log(3).log(3).upload();
+            assertThat(store.requests).isEqualTo(requests);
+            active.writer.sealIfDue(true);
+            active.writer.release();
+            active.upload();
+            assertThat(store.logNames()).hasSize(4);
+            assertThat(active.archive.last(Envelope.NONE).released()).isTrue();
+        }
+    }
+
+    @Test
+    void ofTwoRecordersOneContinuesAndTheOtherAddsNothing() throws IOException {
+        var disk = new FakeDisk(1);
+        try (var first = new Active(store, disk).log(3).upload().snapshot(3);
+                var second = new Active()) {
+            // The first has met another cluster, and both give a new chain the same number.
+            first.writer.endChain(Gap.OTHER_CLUSTER);
+            first.log(2);
+            second.writer.endChain(Gap.COMPACTED);
+            second.log(4).upload();
+            var objects = new TreeMap<>(store.objects);
+            assertThatThrownBy(first::upload).isInstanceOf(SupersededException.class);
+            assertThat(first.archive.hasLog(2, 2)).isFalse();
+            assertThatThrownBy(() -> first.snapshot(2)).isInstanceOf(IllegalStateException.class);
+            assertThat(store.objects).isEqualTo(objects);
+        }
+        try (var restarted = new Active(store, disk)) {
+            assertThat(restarted.writer.committed().gap()).isEqualTo(Gap.COMPACTED);
+            restarted.log(7).upload();
+        }
+        assertThat(log(store)).isEqualTo(LOG);
+    }
+
+    @Test
+    void aRecorderThatWasPausedBeyondTheRetentionIsSuperseded() throws IOException {
+        try (var paused = new Active().log(1).upload()) {
+            record(store, new FakeDisk(2), false);
+            try (var active = new Active()) {
+                assertThat(active.archive.expire(ModelCluster.time(5))).isEqualTo(8);
+            }
+            assertThatThrownBy(() -> paused.log(2).upload()).isInstanceOf(SupersededException.class);
+        }
+        assertThat(chain(store).problems()).isEmpty();
+        var _ = restore(7);
+    }
+
+    @Test
+    void anEmptiedStoreOrADamagedSpoolIsNoticed() throws IOException {
+        var disk = new FakeDisk(1);
+        try (var active = new Active(store, disk).log(2).upload().log(3)) {
+            var file = active.archive.spoolDirectory().resolve(new LogName(2, 1, 2).text());
+            disk.flipBit(file, disk.size(file) - 1, 0);
+            assertThatThrownBy(active::upload).hasMessage(file + " is damaged");
+            assertThat(store.logNames()).hasSize(1);
+        }
+        try (var active = new Active().log(3).upload()) {
+            store.objects.clear();
+            assertThatThrownBy(() -> active.log(4).upload()).isInstanceOf(SupersededException.class);
+        }
+    }
+
+    @Test
+    void aListingNeedsTwoEnvelopesAndShowsAMissingObject() throws IOException {
+        record(store, new FakeDisk(1), false);
+        store.envelopeReads = 0;
+        assertThat(chain(store).ranges())
+                .containsExactly(new Chain.Range(1, 7, ModelCluster.time(1), ModelCluster.time(7), 3));
+        assertThat(store.envelopeReads).isEqualTo(2); // the object that starts the chain, and the last
+
+        store.objects.remove(store.logNames().get(3));
+        assertThat(chain(store).problems()).singleElement().asString().contains("revision 4 of chain 1 in s3://model");
+        assertThatThrownBy(() -> restore(4)).hasMessageEndingWith("the last good revision is 3");
+        var _ = restore(7);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20, Envelope.BYTES + SegmentHeader.BYTES + 30})
+    void aDamagedLastObjectIsKeptAndFollowedByANewChain(int offset) throws IOException {
+        record(store, new FakeDisk(1), false);
+        Objects.requireNonNull(store.objects.get(store.logNames().getLast()))[offset] ^= 1;
+        try (var active = new Active()) {
+            assertThat(active.writer.gap()).isEqualTo(Gap.DAMAGED_LOG);
+            active.log(7).upload();
+        }
+        assertThat(log(store)).isEqualTo(LOG);
+        assertThatThrownBy(() -> restore(7)).hasMessageEndingWith("the last good revision is 6");
+        var _ = restore(6);
+    }
+
+    @Test
+    void anEncryptedArchiveIsContinuedWithThePublicKeyAndReadWithThePrivateOne() throws Exception {
+        var key = AgeKey.in(root);
+        encryption = key.encryption();
+        record(store, new FakeDisk(1), false);
+        var digest = new Position.Digest(0x11223344, 0x55667788);
+        try (var active = new Active()) {
+            active.writer.hash(cluster.hash(7, 0));
+            active.writer.commit(new Position(7, 2, digest, 7000, 7));
+            active.upload().snapshot(7);
+        }
+        for (var object : store.objects.values()) {
+            assertThat(HexFormat.of().formatHex(object))
+                    .doesNotContain("11223344", HexFormat.of().formatHex("secret-".getBytes(UTF_8)));
+        }
+        try (var active = new Active()) {
+            assertThat(active.writer.committed().end().digest()).isEqualTo(digest);
+            assertThat(active.archive.newestSnapshot(1).orElseThrow().auth()).isEqualTo(42);
+        }
+
+        assertThatThrownBy(() -> log(store)).hasMessageContaining("--identity");
+        var other = AgeKey.in(root);
+        decryption = other.decryption();
+        assertThatThrownBy(() -> restore(7)).hasMessageStartingWith("wrong key: no identity in " + other.file());
+        decryption = Decryption.with(List.of(other.file(), key.file()));
+        for (int revision = 1; revision <= 7; revision++) {
+            var _ = restore(revision);
+        }
+        try (var cache = cache(store)) {
+            assertThat(Verification.of(cache, chain(store), root))
+                    .isEqualTo(new Verification.Result(1, 4, 6, 1, 0, 7, List.of()));
+        }
+
+        // New recipients cannot unmask the digest, and need a snapshot of their own.
+        encryption = other.encryption();
+        try (var active = new Active()) {
+            assertThat(active.writer.committed().end().digest()).isNull();
+            assertThat(active.archive.newestSnapshot(1).orElseThrow().auth()).isNotEqualTo(42);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {40, 1000})
+    void aDamagedEncryptedSnapshotIsNamedAndAnOlderOneIsUsed(int offset) throws Exception {
+        var key = AgeKey.in(root);
+        encryption = key.encryption();
+        decryption = key.decryption();
+        record(store, new FakeDisk(1), false);
+        store.objects.lastEntry().getValue()[offset] ^= 1;
+        assertThat(restore(7).base().revision()).isEqualTo(3);
+        assertThat(warnings).singleElement().asString().contains(store.objects.lastKey());
+    }
+
+    @Test
+    void anotherKindOfBackupAndAStoreWithoutConditionsAreRefused() throws Exception {
+        var key = AgeKey.in(root);
+        new Active().close();
+        encryption = key.encryption();
+        assertThatThrownBy(Active::new).hasMessageContaining("holds an unencrypted backup;");
+        store.objects.clear();
+        new Active().close();
+        encryption = Encryption.NONE;
+        assertThatThrownBy(Active::new).hasMessageContaining("--encrypt-to");
+        store.objects.put(FormatMarker.NAME, "cetera backup format 3\n".getBytes(UTF_8));
+        assertThatThrownBy(Active::new).hasMessageContaining("reads formats 1 and 2");
+        store.objects.clear();
+        store.objects.put("00000001-0000000000000000003.log", new byte[0]);
+        assertThatThrownBy(Active::new).hasMessageContaining("format 1");
+        store.objects.clear();
+        store.ignoresConditions = true;
+        assertThatThrownBy(Active::new).hasMessageContaining("ignores conditional writes");
+    }
+}

@@ -1,0 +1,62 @@
+package dev.cetera.ctl.backup.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.disk.CorruptionException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class EncryptionTest {
+    private static final Path NAME = Path.of("object");
+
+    @Test
+    void sizesAroundAChunkAreReadBackAndTruncationIsDamage(@TempDir Path directory) throws Exception {
+        var key = AgeKey.in(directory);
+        var encryption = Encryption.to(List.of(AgeKey.in(directory).recipient(), key.recipient()));
+        var decryption = key.decryption();
+        int overhead = encrypt(encryption, new byte[0]).length;
+        for (int size : new int[] {1, 65_551 - overhead, 65_552 - overhead, 65_553 - overhead, 65_536, 131_072}) {
+            var plain = new byte[size];
+            new Random(size).nextBytes(plain);
+            var stored = encrypt(encryption, plain);
+            assertThat(decryption.open(NAME, new ByteArrayInputStream(stored)).readAllBytes())
+                    .isEqualTo(plain);
+            for (int length : new int[] {30, overhead - 16, stored.length - 1, Math.max(25, stored.length - 65_552)}) {
+                var cut = new ByteArrayInputStream(stored, 0, length);
+                assertThatThrownBy(() -> decryption.open(NAME, cut).readAllBytes())
+                        .as("%d of %d bytes", length, stored.length)
+                        .isInstanceOfAny(CorruptionException.class, WrongIdentityException.class);
+            }
+        }
+    }
+
+    private static byte[] encrypt(Encryption encryption, byte[] plain) throws IOException {
+        var out = new ByteArrayOutputStream();
+        encryption.of(each -> each.write(plain)).writeTo(out);
+        return out.toByteArray();
+    }
+
+    @Test
+    void invalidKeysAreRefusedWithoutQuotingAPrivateOne(@TempDir Path directory) throws Exception {
+        var key = AgeKey.in(directory);
+        var secret = Files.readAllLines(key.file()).getLast();
+        assertThatThrownBy(() -> Encryption.to(List.of(secret))).hasMessageNotContaining(secret);
+        for (var text : List.of("", "age1", key.recipient() + "q", "ssh-ed25519 AAAA")) {
+            assertThatThrownBy(() -> Encryption.to(List.of(text))).hasMessageContaining("not an X25519 public key");
+        }
+        for (var text : List.of("", key.recipient(), secret + "Q")) {
+            Files.writeString(key.file(), text);
+            assertThatThrownBy(key::decryption)
+                    .hasMessageContaining("expected private keys")
+                    .hasMessageNotContaining(secret);
+        }
+    }
+}

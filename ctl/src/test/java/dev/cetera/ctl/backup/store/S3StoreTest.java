@@ -1,0 +1,135 @@
+package dev.cetera.ctl.backup.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// The S3 store against scripted responses, for what a real server rarely does. `S3BackupInteropTest` has a real one.
+final class S3StoreTest {
+    /// A response whose connection breaks if `length` exceeds its body.
+    private record Response(int status, String body, int length) {}
+
+    private final Queue<Response> responses = new ConcurrentLinkedQueue<>();
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final HttpServer server;
+    private final ObjectStore store;
+
+    S3StoreTest() throws IOException {
+        server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::respond);
+        server.start();
+        store = open("s3://bucket/a/b/", "http://localhost:" + server.getAddress().getPort());
+    }
+
+    private static ObjectStore open(String url, String endpoint) throws IOException {
+        return ObjectStore.at(
+                url,
+                Map.of(
+                        "AWS_ENDPOINT_URL", endpoint,
+                        "AWS_ACCESS_KEY_ID", "test",
+                        "AWS_SECRET_ACCESS_KEY", "test",
+                        "AWS_EC2_METADATA_DISABLED", "true"));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        store.close();
+        server.stop(0);
+    }
+
+    private void respond(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            var _ = exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+            var line = new StringBuilder(exchange.getRequestMethod() + " " + exchange.getRequestURI());
+            for (var header : List.of("Range", "If-Match", "If-None-Match", "Content-MD5")) {
+                var value = exchange.getRequestHeaders().getFirst(header);
+                line.append(value == null ? "" : " " + header + "=" + value);
+            }
+            requests.add(line.toString());
+            var response = responses.remove();
+            exchange.getResponseHeaders().set("ETag", "v1");
+            exchange.sendResponseHeaders(response.status, response.length == 0 ? -1 : response.length);
+            exchange.getResponseBody().write(response.body.getBytes(UTF_8));
+            exchange.getResponseBody().flush();
+        }
+    }
+
+    private void reply(int status, String body) {
+        responses.add(new Response(status, body, body.length()));
+    }
+
+    private void refuse(int status, String code) {
+        reply(status, "<Error><Code>" + code + "</Code><Message>no</Message></Error>");
+    }
+
+    @Test
+    void aListingFollowsItsPagesAndRetriesAServerError() throws IOException {
+        var page = "<ListBucketResult>%s<Contents><Key>a/b/%s</Key></Contents></ListBucketResult>";
+        reply(200, page.formatted("<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>", "x1"));
+        refuse(500, "InternalError");
+        reply(200, page.formatted("<IsTruncated>false</IsTruncated>", "x2"));
+        assertThat(store.list("x", "x0")).containsExactly("x1", "x2");
+        assertThat(requests.getFirst()).contains("GET /bucket?", "prefix=a%2Fb%2Fx", "start-after=a%2Fb%2Fx0");
+        assertThat(requests.getLast()).contains("continuation-token=t");
+    }
+
+    @Test
+    void aBrokenDownloadContinuesWithTheSameVersion() throws IOException {
+        responses.add(new Response(200, "0123", 10));
+        reply(206, "456789");
+        try (var in = store.read("x")) {
+            assertThat(new String(in.readAllBytes(), UTF_8)).isEqualTo("0123456789");
+        }
+        assertThat(requests).containsExactly("GET /bucket/a/b/x", "GET /bucket/a/b/x Range=bytes=4- If-Match=v1");
+    }
+
+    @Test
+    void creationIsConditionalAndFailuresAreClassified() throws IOException {
+        var source = ObjectStore.Source.of(new byte[1], 1);
+        refuse(412, "PreconditionFailed");
+        assertThat(store.create("x", source)).isFalse();
+        assertThat(requests).containsExactly("PUT /bucket/a/b/x If-None-Match=* Content-MD5=k7iFrf4NoInN9jSQT9WfcQ==");
+        refuse(409, "ConditionalRequestConflict");
+        assertThatThrownBy(() -> store.create("x", source)).hasFieldOrPropertyWithValue("temporary", true);
+        refuse(403, "AccessDenied");
+        assertThatThrownBy(() -> store.create("x", source))
+                .hasMessage("s3://bucket/a/b/x: no (403 AccessDenied)")
+                .hasFieldOrPropertyWithValue("temporary", false);
+        refuse(404, "NoSuchKey");
+        assertThatThrownBy(() -> store.readStart("x", 1)).isInstanceOf(NoSuchFileException.class);
+    }
+
+    @Test
+    void aFailedContentAbortsItsUpload() {
+        reply(200, "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>");
+        reply(200, "");
+        reply(204, "");
+        assertThatThrownBy(() -> store.put("x", 0, out -> {
+                    out.write(new byte[(8 << 20) + 1]);
+                    throw new IOException("the member failed");
+                }))
+                .hasMessage("the member failed");
+        assertThat(requests).hasSize(3).last().isEqualTo("DELETE /bucket/a/b/x?uploadId=u");
+        long terabyte = 1L << 40;
+        assertThat(terabyte * 11 / 10 / S3Upload.partBytes(terabyte)).isLessThan(10_000);
+    }
+
+    @Test
+    void invalidSettingsAreNamed() {
+        assertThatThrownBy(() -> open("s3:///x", "http://127.0.0.1:1")).hasMessageContaining("s3://BUCKET/PREFIX");
+        assertThatThrownBy(() -> open("s3://bucket", "127.0.0.1:1")).hasMessageContaining("expected a URL");
+    }
+}

@@ -1,0 +1,283 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.GetOption;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
+import dev.cetera.client.Op;
+import dev.cetera.client.Txn;
+import dev.cetera.client.Value;
+import dev.cetera.ctl.backup.Replay;
+import dev.cetera.ctl.backup.RestorePoint;
+import dev.cetera.ctl.backup.archive.ArchiveCatalog;
+import dev.cetera.ctl.backup.archive.ObjectCache;
+import dev.cetera.ctl.backup.store.Decryption;
+import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.disk.Disk;
+import dev.cetera.lab.cluster.AgeKeyFile;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Minio;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.lab.interop.CommandLines.Result;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.Seeds;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Encrypted backups in a real MinIO. `-Dcetera.backup.faults=N` lengthens the random test.
+@Tag("interop")
+class S3BackupInteropTest {
+    private static final String BACKUP = Minio.BUCKET + "/cluster";
+    private static final int FAULTS = Integer.getInteger("cetera.backup.faults", 4);
+
+    /// Long enough for a standby that was superseded twice.
+    private static final Duration TAKEOVER = Duration.ofMinutes(3);
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    /// A member, MinIO and a key, all running.
+    private final class Site {
+        final Path dir = evidence.directory();
+        final Minio minio = evidence.closing(new Minio(dir)).start();
+        final AgeKeyFile key = AgeKeyFile.create(dir.resolve("key.txt"));
+        final Member member = evidence.closing(Member.in(dir, "source"));
+        final Client client;
+
+        Site(Program program) throws IOException, InterruptedException {
+            client = client(member.start(program));
+        }
+
+        BackupProcess recorder(String spool, String... flags) throws IOException {
+            var command = BackupProcess.command(BACKUP, List.of(member), flags);
+            command.command().addAll(List.of("--encrypt-to=" + key.recipient(), "--spool-dir=" + spool));
+            var source = "--from=" + BACKUP + " --identity=" + key.file();
+            return evidence.closing(new BackupProcess(dir, command, minio.environment(), source));
+        }
+
+        Result ceteractl(String words) {
+            return new CommandLines(member.endpoint(), dir).ceteractl(minio.environment(), Line.of(words));
+        }
+
+        ObjectStore store() throws IOException {
+            return evidence.closing(ObjectStore.at(BACKUP, minio.environment()));
+        }
+
+        long revision() {
+            return client.kv().get("any").header().revision();
+        }
+    }
+
+    private Client client(Member member) {
+        return evidence.closing(Client.builder()
+                .endpoints(member.endpoint())
+                .timeout(Cluster.PATIENCE)
+                .connect());
+    }
+
+    private static Program program(String name) {
+        return Program.named(name).withFlags("--heartbeat-interval=20", "--election-timeout=200");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cetera", "etcd-3.7"})
+    void recordersAndTheStoreAreKilledAtRandomAndEveryRevisionRestores(String name) throws Exception {
+        var site = new Site(program(name));
+        var random = new Random(Seeds.of(1)[0] + name.length());
+        String[] flags = {"--snapshot-interval=4s", "--hash-interval=3s"};
+        var recorders = new ArrayList<>(List.of(site.recorder("spool-0", flags)));
+        recorders.getFirst().awaitRestorable(1, 1);
+        recorders.add(site.recorder("spool-1", flags));
+        var spools = new ArrayList<>(List.of("spool-0", "spool-1"));
+        for (int fault = 0; fault < FAULTS; fault++) {
+            for (int i = random.nextInt(150); i >= 0; i--) {
+                write(site.client, random);
+            }
+            // The first four are fixed. A lost spool leads to a takeover, which takes 15 s.
+            int kind = fault < 4 ? fault % 2 * 3 : random.nextInt(8);
+            int which = fault < 4 ? 0 : random.nextInt(2);
+            if (kind >= 3) {
+                recorders.get(which).close();
+                spools.set(which, kind == 7 ? "spool-after-" + fault : spools.get(which));
+                recorders.set(which, site.recorder(spools.get(which), flags));
+            } else if (site.minio.isRunning()) {
+                site.minio.close();
+            } else {
+                site.minio.start();
+            }
+            restartExited(site, recorders, spools, flags);
+        }
+        if (!site.minio.isRunning()) {
+            site.minio.start();
+        }
+        long last = site.revision();
+        Await.await("the backup has revision " + last + "; see " + site.dir, TAKEOVER, () -> {
+            restartExited(site, recorders, spools, flags);
+            return recorders.getFirst().ok("list").contains(", 1, " + last + ", ");
+        });
+        recorders.forEach(BackupProcess::close);
+
+        var backup = recorders.getFirst();
+        assertThat(backup.ok("list").lines()).hasSize(1);
+        assertThat(backup.ok("verify")).contains("chain 1: ok");
+        assertEveryRevisionIsExact(site, last);
+        assertNothingIsReadable(site.store());
+        long target = 2 + random.nextLong(last - 1);
+        var restored = evidence.closing(Member.in(site.dir, "restored"));
+        backup.restore(List.of(restored), "--to-revision=" + target);
+        assertThat(client(restored.start(program(name))).kv().get(KeyRange.prefix("")).kvs())
+                .isEqualTo(keysAt(site.client, target));
+        System.out.println(name + ": " + FAULTS + " faults; " + backup.ok("list").strip());
+    }
+
+    /// Acts as the supervisor. A recorder exits if it starts without a spool while the store is down.
+    private static void restartExited(Site site, List<BackupProcess> recorders, List<String> spools, String... flags)
+            throws IOException {
+        for (int i = 0; i < recorders.size(); i++) {
+            if (!recorders.get(i).isAlive() && site.minio.isRunning()) {
+                assertThat(recorders.get(i).log()).contains("Error: " + BACKUP);
+                recorders.set(i, site.recorder(spools.get(i), flags));
+            }
+        }
+    }
+
+    private static void write(Client client, Random random) throws InterruptedException {
+        var key = "secret-key/" + random.nextInt(40);
+        var value = "secret-value-" + random.nextInt();
+        switch (random.nextInt(10)) {
+            case 0 -> client.kv().delete(KeyRange.prefix(key));
+            case 1, 2 -> client.kv().commit(Txn.of(Op.put(key + "/a", value), Op.delete(Key.of(key))));
+            default -> client.kv().put(key, value);
+        }
+        Thread.sleep(20);
+    }
+
+    private static List<KeyValue> keysAt(Client client, long revision) {
+        return client.kv()
+                .get(KeyRange.prefix(""), GetOption.DEFAULTS.withRevision(revision))
+                .kvs();
+    }
+
+    /// Replays each revision as `restore` does, and compares it with the member's own history.
+    private static void assertEveryRevisionIsExact(Site site, long last) throws IOException {
+        var store = site.store();
+        var chains = ArchiveCatalog.read(store).restorable();
+        try (var cache = new ObjectCache(Disk.real(), store, Decryption.with(List.of(site.key.file())), site.dir)) {
+            for (long revision = 1; revision <= last; revision++) {
+                var keys = new ArrayList<KeyValue>();
+                var warnings = new ArrayList<String>();
+                Replay.keys(cache, RestorePoint.atRevision(chains, revision), site.dir, warnings::add, row -> {
+                    var each = dev.cetera.schema.KeyValue.of(row);
+                    keys.add(new KeyValue(
+                            Key.of(each.key()),
+                            Value.of(each.value()),
+                            each.createRevision(),
+                            each.modRevision(),
+                            each.version(),
+                            each.lease()));
+                });
+                keys.sort(Comparator.comparing(KeyValue::key));
+                assertThat(keys).as("revision %d", revision).isEqualTo(keysAt(site.client, revision));
+                assertThat(warnings).isEmpty();
+            }
+        }
+    }
+
+    /// The log is compressed, so a search alone would not find unencrypted keys in it.
+    private static void assertNothingIsReadable(ObjectStore store) throws IOException {
+        for (var name : store.list("", "backup.format")) {
+            try (var in = store.read(name)) {
+                var text = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+                assertThat(text.contains("secret-")).as(name).isFalse();
+                assertThat(text.indexOf("age-encryption.org/v1\n")).as(name).isEqualTo(name.startsWith("log-") ? 220 : 0);
+            }
+        }
+    }
+
+    @Test
+    void aStandbyTakesOverAndAFullSpoolCatchesUp() throws Exception {
+        var site = new Site(program("cetera"));
+        var first = site.recorder("first");
+        first.awaitRestorable(1, 1);
+        var second = site.recorder("second", "--spool-limit=1048576");
+        second.awaitLog("standing by");
+        first.close();
+        site.client.kv().put("key", "1");
+        second.awaitRestorable(1, 2);
+
+        site.minio.close();
+        var random = new Random(1);
+        var value = new byte[600_000];
+        for (int i = 0; i < 3; i++) {
+            random.nextBytes(value);
+            site.client.kv().put(Key.of("large"), Value.of(value));
+        }
+        second.awaitLog("the spool is full");
+        site.client.kv().put("key", "2");
+        site.minio.start();
+        second.awaitRestorable(1, site.revision());
+
+        assertThat(second.terminate()).as(second.log()).isZero();
+        var third = site.recorder("third");
+        third.awaitLog("recording chain 1");
+        assertThat(third.log()).doesNotContain("standing by");
+        assertThat(site.ceteractl("backup revert --yes --prefix=key --to-revision=2 --from=" + BACKUP + " --identity="
+                                + site.key.file())
+                        .out())
+                .endsWith("Reverted 1 key.\n");
+    }
+
+    @Test
+    void aSnapshotOfSeveralPartsIsRestoredByCeteractlAndByAgeAndEtcdutl() throws Exception {
+        var site = new Site(program("etcd-3.7"));
+        for (int i = 0; i < 9; i++) {
+            site.client.kv().put("secret-key/" + i, "v".repeat(1_000_000));
+        }
+        var url = BACKUP + "/one.db.age";
+        var other = AgeKeyFile.create(site.dir.resolve("other.txt"));
+        assertThat(site.ceteractl("snapshot save " + url + " --encrypt-to=" + site.key.recipient())
+                        .out())
+                .startsWith("Snapshot saved at " + url);
+        var identity = " --identity=" + site.key.file();
+        assertThat(site.ceteractl("snapshot status " + url + identity).out()).contains(", 10, ");
+        var restore = "snapshot restore " + url + " --data-dir=" + site.dir.resolve("data");
+        assertThat(site.ceteractl(restore + " --identity=" + other.file()).err())
+                .isEqualTo("Error: wrong key: no identity in " + other.file() + " decrypts one.db.age\n");
+        assertThat(site.ceteractl(restore + identity).code()).isZero();
+        assertThat(site.ceteractl("snapshot status " + url + "x").err()).contains(url + "x: no such file");
+
+        var file = site.dir.resolve("one.db.age");
+        try (var in = site.store().read("one.db.age")) {
+            Files.copy(in, file);
+        }
+        var tools = new CommandLines("", site.dir);
+        var plain = site.dir.resolve("one.db");
+        var age = List.of(ReferencePrograms.path("age", "age").toString());
+        assertThat(tools.process(age, Map.of(), Line.of("-d -i " + site.key.file() + " -o " + plain + " " + file))
+                        .code())
+                .isZero();
+        var etcdutl = List.of(ReferencePrograms.path("etcdctl-3.7", "etcdutl").toString());
+        var line = Line.of("snapshot restore " + plain + " --data-dir=" + site.dir.resolve("go"));
+        assertThat(tools.process(etcdutl, Map.of(), line).code()).isZero();
+    }
+}
