@@ -91,6 +91,7 @@ final class BackupFormatTest {
         "--to-revision=5, a=2 c=1 leased=1, 3600",
         "--to-revision=6, '', 0",
         "--to-revision=10, d=3 e=1, 3600",
+        "--to-latest, d=3 e=1, 3600",
         "--to-time=2026-12-26T14:20:02+01:00, a=2 c=1 leased=1, 3600"
     })
     void itIsRestoredAboveEveryKnownRevision(String moment, String keys, long ttl) throws IOException {
@@ -118,7 +119,8 @@ final class BackupFormatTest {
                 2, 10, PUT, "e"
                 """);
         assertThat(backup("log --prefix=le --rev=5 -w json").out())
-                .matches("\\{\"chain\":1,\"revision\":6,\"time\":\"2026.*Z\",\"type\":\"DELETE\",\"key\":\"bGVhc2Vk\"}\n");
+                .matches(
+                        "\\{\"chain\":1,\"revision\":6,\"time\":\"2026.*Z\",\"type\":\"DELETE\",\"key\":\"bGVhc2Vk\"}\n");
         assertThat(backup("log --since=2026-12-26T13:20:02Z --chain=1").out().lines())
                 .hasSize(4);
 
@@ -127,6 +129,12 @@ final class BackupFormatTest {
         assertThat(damaged.code()).isEqualTo(3);
         assertThat(damaged.err()).contains(log.toString());
         assertThat(damaged.out().lines()).hasSize(5);
+    }
+
+    @Test
+    void theLatestRevisionIsRefusedIfTheEndOfTheLogIsLost() throws IOException {
+        Files.write(backup.resolve("00000002-0000000000000000009.log"), new byte[10]);
+        assertThat(backup("restore --to-latest").err()).contains("--to-revision 9 restores");
     }
 
     @Test
@@ -159,6 +167,8 @@ final class BackupFormatTest {
     @CsvSource({
         "restore, 128, either --to-revision or --to-time",
         "restore --to-revision=5 --to-time=2026-12-26T13:20:02Z, 128, either --to-revision or --to-time",
+        "restore --to-latest --to-revision=5, 128, excludes",
+        "list --identity=absent, 128, --identity absent: no such file",
         "restore --to-revision=0, 128, must be positive",
         "restore --to-time=yesterday, 128, RFC 3339",
         "restore --to-time=2026-12-26T13:20:02, 128, with a zone",

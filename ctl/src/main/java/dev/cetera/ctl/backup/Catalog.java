@@ -78,8 +78,8 @@ public record Catalog(String location, List<Chain> chains) {
     public List<Chain> restorable() throws BackupException {
         var found = chains.stream().filter(each -> !each.snapshots().isEmpty()).toList();
         if (found.isEmpty()) {
-            throw new BackupException(location
-                    + (chains.isEmpty() ? " holds no backup" : " holds no complete snapshot to restore from"));
+            throw new BackupException(
+                    location + (chains.isEmpty() ? " holds no backup" : " holds no complete snapshot to restore from"));
         }
         return found;
     }

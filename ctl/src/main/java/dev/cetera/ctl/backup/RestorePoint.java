@@ -50,6 +50,12 @@ public record RestorePoint(
         return new RestorePoint(chain, revision, bases, null);
     }
 
+    /// Returns the last revision of a chain that has a snapshot. If the end of its log is damaged, this is the revision
+    /// after the known ones, so that reading it reports the damage instead of restoring less.
+    public static RestorePoint atEnd(Chain chain) throws BackupException {
+        return atRevision(List.of(chain), chain.lastRevision() + (chain.hasUnknownEnd() ? 1 : 0));
+    }
+
     /// Finds the last revision that the recorder had received at `time`. The result never includes a later change.
     ///
     /// @param chains the candidates, each with a snapshot

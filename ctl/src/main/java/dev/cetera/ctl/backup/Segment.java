@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// @param baseRevision the revision before the segment's first
 /// @param header null if the header is damaged
 /// @param problem damage that is detectable without reading the records; null if there is none
-/// @param archived whether this is the body of an archive's log object. Its `header` may then be derived from a listing,
+/// @param archived whether this is the body of an archive's log object. Its `header` may then be derived from a
+/// listing,
 ///     with only the chain and the revisions.
 public record Segment(
         Path path,

@@ -49,7 +49,9 @@ public final class ScratchFile implements Closeable {
     }
 
     public byte[] get(long offset) throws IOException {
-        return read(offset + Integer.BYTES, ByteBuffer.wrap(read(offset, Integer.BYTES)).getInt());
+        return read(
+                offset + Integer.BYTES,
+                ByteBuffer.wrap(read(offset, Integer.BYTES)).getInt());
     }
 
     public void forEach(Visitor visitor) throws IOException {

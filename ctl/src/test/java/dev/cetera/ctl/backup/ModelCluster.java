@@ -114,7 +114,10 @@ public final class ModelCluster {
         if (database == null) {
             var backend = backend(revision, 0).bytes(DB);
             var hash = SnapshotFile.sha256().digest(backend);
-            database = ByteBuffer.allocate(backend.length + hash.length).put(backend).put(hash).array();
+            database = ByteBuffer.allocate(backend.length + hash.length)
+                    .put(backend)
+                    .put(hash)
+                    .array();
             databases.put(revision, database);
         }
         return database;

@@ -184,7 +184,9 @@ final class ReplayTest {
 
         assertThat(restore(2, COMPACTING).alarmsCleared()).isEqualTo(1);
         try (var tx = Bolt.view(disk, db)) {
-            assertThat(Objects.requireNonNull(tx.bucket(Bucket.ALARM.bytes())).cursor().first())
+            assertThat(Objects.requireNonNull(tx.bucket(Bucket.ALARM.bytes()))
+                            .cursor()
+                            .first())
                     .isFalse();
         }
     }

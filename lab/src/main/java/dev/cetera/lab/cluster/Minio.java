@@ -32,13 +32,20 @@ public final class Minio implements AutoCloseable {
     /// Returns the variables with which a client reaches this server and no other address.
     public Map<String, String> environment() {
         return Map.of(
-                "AWS_ENDPOINT_URL", "http://" + address,
-                "AWS_ENDPOINT_URL_S3", "http://" + address,
-                "AWS_REGION", "us-east-1",
-                "AWS_ACCESS_KEY_ID", USER,
-                "AWS_SECRET_ACCESS_KEY", PASSWORD,
-                "AWS_SESSION_TOKEN", "",
-                "AWS_EC2_METADATA_DISABLED", "true");
+                "AWS_ENDPOINT_URL",
+                "http://" + address,
+                "AWS_ENDPOINT_URL_S3",
+                "http://" + address,
+                "AWS_REGION",
+                "us-east-1",
+                "AWS_ACCESS_KEY_ID",
+                USER,
+                "AWS_SECRET_ACCESS_KEY",
+                PASSWORD,
+                "AWS_SESSION_TOKEN",
+                "",
+                "AWS_EC2_METADATA_DISABLED",
+                "true");
     }
 
     /// Starts the server, and waits until it serves the bucket.

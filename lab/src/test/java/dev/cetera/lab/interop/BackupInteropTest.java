@@ -87,7 +87,9 @@ class BackupInteropTest {
         if (revoked) {
             ok(source, "role delete revoked");
             Await.await(
-                    "a second snapshot", Cluster.PATIENCE, () -> backup.ok("list").endsWith(", 2\n"));
+                    "a second snapshot",
+                    Cluster.PATIENCE,
+                    () -> backup.ok("list").endsWith(", 2\n"));
         }
 
         long lease = client.lease().grant(Duration.ofSeconds(777)).id();
@@ -251,18 +253,23 @@ class BackupInteropTest {
         var prefix = " --prefix /registry/configmaps/default/";
         var objects = withoutVersions(items(api.get(CONFIG_MAPS)));
         ok(member, tls + " del" + prefix);
-        Await.await("the log has the deletes", Cluster.PATIENCE, () -> backup.ok("log" + prefix)
-                .contains("DELETE"));
-        long accident = Long.parseLong(backup.ok("log" + prefix).lines().toList().getLast().split(", ", -1)[1]);
+        Await.await(
+                "the log has the deletes",
+                Cluster.PATIENCE,
+                () -> backup.ok("log" + prefix).contains("DELETE"));
+        long accident = Long.parseLong(
+                backup.ok("log" + prefix).lines().toList().getLast().split(", ", -1)[1]);
         ok(member, tls + " compaction " + accident);
         assertThat(api.get(CONFIG_MAPS)).doesNotContain("\"first\"");
 
         var from = " --from=" + evidence.directory().resolve("backups");
         assertThat(ok(member, tls + " backup revert --yes --to-revision=" + (accident - 1) + from + prefix))
                 .endsWith("Reverted 2 keys.\n");
-        Await.await("the watch cache has the objects", Cluster.PATIENCE, () -> withoutVersions(
-                        items(api.get(CONFIG_MAPS + "?resourceVersion=0")))
-                .equals(objects));
+        Await.await(
+                "the watch cache has the objects",
+                Cluster.PATIENCE,
+                () -> withoutVersions(items(api.get(CONFIG_MAPS + "?resourceVersion=0")))
+                        .equals(objects));
     }
 
     private static String withoutVersions(String json) {
@@ -316,6 +323,7 @@ class BackupInteropTest {
         assertThat(outputs)
                 .satisfiesExactly(
                         check -> assertThat(check).contains("LAST REVISION", "chain 1: ok"),
+                        undo -> assertThat(undo).contains("DELETE, \"app/config\"\n", "1 to create, 0 to change"),
                         byRevision -> assertThat(byRevision).contains("Restored 1 key as of revision 2"),
                         byTime -> assertThat(byTime).contains("Restored 1 key as of revision 2"),
                         metrics -> assertThat(metrics)

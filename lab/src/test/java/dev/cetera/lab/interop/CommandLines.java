@@ -69,7 +69,8 @@ final class CommandLines {
     }
 
     Result ceteractl(Map<String, String> environment, Line line) {
-        return ceteractl(environment, line, new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)));
+        return ceteractl(
+                environment, line, new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)));
     }
 
     Result ceteractl(Map<String, String> environment, Line line, InputStream in) {

@@ -123,7 +123,8 @@ class RevertInteropTest {
         assertThat(contents(client)).isEqualTo(expected);
         assertThat(lines.ceteractl(Line.of(revert)).out()).endsWith("0 to change, 0 to delete, 2 skipped.\n");
 
-        assertThat(lines.ceteractl(Line.of("compaction " + (before + 1))).code()).isZero();
+        assertThat(lines.ceteractl(Line.of("compaction " + (before + 1))).code())
+                .isZero();
         assertThat(lines.ceteractl(Line.of(revert)).err()).contains("has compacted revision", "--from");
     }
 }

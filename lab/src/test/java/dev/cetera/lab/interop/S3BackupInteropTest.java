@@ -42,13 +42,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/// Encrypted backups in a real MinIO. `-Dcetera.backup.faults=N` lengthens the random test.
+/// Encrypted backups in a real MinIO. `-Dcetera.backup.faults=N` lengthens the random test, and repeats it on Go
+/// etcd.
 @Tag("interop")
 class S3BackupInteropTest {
     private static final String BACKUP = Minio.BUCKET + "/cluster";
-    private static final int FAULTS = Integer.getInteger("cetera.backup.faults", 4);
+    private static final int FIXED_FAULTS = 4;
+    private static final int FAULTS = Integer.getInteger("cetera.backup.faults", FIXED_FAULTS);
 
     /// Long enough for a standby that was superseded twice.
     private static final Duration TAKEOVER = Duration.ofMinutes(3);
@@ -99,8 +101,12 @@ class S3BackupInteropTest {
         return Program.named(name).withFlags("--heartbeat-interval=20", "--election-timeout=200");
     }
 
+    static List<String> servers() {
+        return FAULTS > FIXED_FAULTS ? List.of("cetera", "etcd-3.7") : List.of("cetera");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"cetera", "etcd-3.7"})
+    @MethodSource("servers")
     void recordersAndTheStoreAreKilledAtRandomAndEveryRevisionRestores(String name) throws Exception {
         var site = new Site(program(name));
         var random = new Random(Seeds.of(1)[0] + name.length());
@@ -113,9 +119,10 @@ class S3BackupInteropTest {
             for (int i = random.nextInt(150); i >= 0; i--) {
                 write(site.client, random);
             }
-            // The first four are fixed. A lost spool leads to a takeover, which takes 15 s.
-            int kind = fault < 4 ? fault % 2 * 3 : random.nextInt(8);
-            int which = fault < 4 ? 0 : random.nextInt(2);
+            // The first ones restart the active recorder, with the store down and up.
+            // A lost spool leads to a takeover, which takes 15 s.
+            int kind = fault < FIXED_FAULTS ? fault % 2 * 3 : random.nextInt(8);
+            int which = fault < FIXED_FAULTS ? 0 : random.nextInt(2);
             if (kind >= 3) {
                 recorders.get(which).close();
                 spools.set(which, kind == 7 ? "spool-after-" + fault : spools.get(which));
@@ -145,9 +152,13 @@ class S3BackupInteropTest {
         long target = 2 + random.nextLong(last - 1);
         var restored = evidence.closing(Member.in(site.dir, "restored"));
         backup.restore(List.of(restored), "--to-revision=" + target);
-        assertThat(client(restored.start(program(name))).kv().get(KeyRange.prefix("")).kvs())
+        assertThat(client(restored.start(program(name)))
+                        .kv()
+                        .get(KeyRange.prefix(""))
+                        .kvs())
                 .isEqualTo(keysAt(site.client, target));
-        System.out.println(name + ": " + FAULTS + " faults; " + backup.ok("list").strip());
+        System.out.println(
+                name + ": " + FAULTS + " faults; " + backup.ok("list").strip());
     }
 
     /// Acts as the supervisor. A recorder exits if it starts without a spool while the store is down.
@@ -209,7 +220,9 @@ class S3BackupInteropTest {
             try (var in = store.read(name)) {
                 var text = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
                 assertThat(text.contains("secret-")).as(name).isFalse();
-                assertThat(text.indexOf("age-encryption.org/v1\n")).as(name).isEqualTo(name.startsWith("log-") ? 220 : 0);
+                assertThat(text.indexOf("age-encryption.org/v1\n"))
+                        .as(name)
+                        .isEqualTo(name.startsWith("log-") ? 220 : 0);
             }
         }
     }

@@ -179,7 +179,8 @@ public final class Archive implements Closeable {
     }
 
     private long recipientsDigest() {
-        return ByteBuffer.wrap(SnapshotFile.sha256().digest(encryption.recipientBytes())).getLong();
+        return ByteBuffer.wrap(SnapshotFile.sha256().digest(encryption.recipientBytes()))
+                .getLong();
     }
 
     /// Frees the space of the uploads that a crash has interrupted.

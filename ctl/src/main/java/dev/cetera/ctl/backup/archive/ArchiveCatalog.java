@@ -88,7 +88,9 @@ public final class ArchiveCatalog {
         var envelope = Envelope.read(store, name);
         var header = envelope.header();
         // A later name reveals that the chain had more revisions.
-        boolean continued = next != null && next.chain() == header.chain() && next.revision() > header.end().revision();
+        boolean continued = next != null
+                && next.chain() == header.chain()
+                && next.revision() > header.end().revision();
         return envelope.damaged() ? null : header.committed(header.length(), continued, header.end());
     }
 }

@@ -168,12 +168,14 @@ public final class ArchiveWriter implements LogWriter, Closeable {
         // The header comes from memory, so that a failed commit cannot spoil it.
         var body = encryption.of(out -> {
             out.write(header.encode().array());
-            FileStreams.input(scratch.file(), SegmentHeader.BYTES, header.length()).transferTo(out);
+            FileStreams.input(scratch.file(), SegmentHeader.BYTES, header.length())
+                    .transferTo(out);
         });
         var previous = last;
         last = spool.add(previous.next(), file -> {
             var checksum = new CRC32C();
-            long end = FileStreams.write(file, Envelope.BYTES, out -> body.writeTo(new CheckedOutputStream(out, checksum)));
+            long end = FileStreams.write(
+                    file, Envelope.BYTES, out -> body.writeTo(new CheckedOutputStream(out, checksum)));
             return new Envelope(
                     previous.sequence() + 1,
                     id,

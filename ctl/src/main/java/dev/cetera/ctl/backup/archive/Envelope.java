@@ -66,8 +66,8 @@ public record Envelope(
             return unreadable(name);
         }
         try {
-            var header = SegmentHeader.parse(
-                    Path.of(name.text()), bytes.slice(FIELDS + FIELD_BYTES, SegmentHeader.BYTES));
+            var header =
+                    SegmentHeader.parse(Path.of(name.text()), bytes.slice(FIELDS + FIELD_BYTES, SegmentHeader.BYTES));
             return new Envelope(
                     name.sequence(),
                     fields.getLong(),

@@ -15,12 +15,13 @@ import java.util.regex.Pattern;
 
 /// The name of a snapshot object.
 ///
-/// @param fingerprint of the users, roles and recipients, so that a recorder notices a change without reading the object
+/// @param fingerprint of the users, roles and recipients, so that a recorder notices a change without reading the
+/// object
 record SnapshotName(int chain, long revision, Instant time, long fingerprint, boolean encrypted) {
     static final String PREFIX = "snapshot-";
 
-    private static final Pattern PATTERN = Pattern.compile(
-            "snapshot-(\\d{8})-([0-3]\\d{18})-(\\d{8}T\\d{6}\\.\\d{3}Z)-([0-9a-f]{16})\\.db(\\.age)?");
+    private static final Pattern PATTERN =
+            Pattern.compile("snapshot-(\\d{8})-([0-3]\\d{18})-(\\d{8}T\\d{6}\\.\\d{3}Z)-([0-9a-f]{16})\\.db(\\.age)?");
 
     static Optional<SnapshotName> parse(String name) {
         var parts = PATTERN.matcher(name);
@@ -47,7 +48,12 @@ record SnapshotName(int chain, long revision, Instant time, long fingerprint, bo
 
     String text() {
         var name = String.format(
-                Locale.ROOT, "snapshot-%08d-%019d-%s-%016x.db", chain, revision, FileNames.TIME.format(time), fingerprint);
+                Locale.ROOT,
+                "snapshot-%08d-%019d-%s-%016x.db",
+                chain,
+                revision,
+                FileNames.TIME.format(time),
+                fingerprint);
         return encrypted ? name + ".age" : name;
     }
 

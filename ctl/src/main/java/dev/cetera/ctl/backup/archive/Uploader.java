@@ -17,6 +17,7 @@ final class Uploader {
     private final Spool spool;
     private final boolean encrypted;
     private boolean markerChecked;
+    private boolean cleaned;
 
     /// Whether the spool knows which of its objects are stored. Any failure leaves that open.
     private boolean reconciled;
@@ -53,6 +54,10 @@ final class Uploader {
         if (!reconciled) {
             reconcile();
         }
+        if (!cleaned) {
+            cleaned = true;
+            removeUnfinished();
+        }
         var next = spool.nextPending().orElse(null);
         if (next == null || !reconciled) {
             return next != null;
@@ -61,19 +66,30 @@ final class Uploader {
         if (!create(next)) {
             reconcile();
             if (spool.nextPending().equals(Optional.of(next))) {
-                throw new StoreException(store.location() + "/" + next.name().text() + " exists but is not listed", true);
+                throw new StoreException(
+                        store.location() + "/" + next.name().text() + " exists but is not listed", true);
             }
             return true;
         }
         // The name is also free if retention has deleted it during a long pause, or if the store was emptied.
         long sequence = next.name().sequence();
-        var listed = LogName.list(store, sequence - 1).stream().map(LogName::sequence).toList();
+        var listed = LogName.list(store, sequence - 1).stream()
+                .map(LogName::sequence)
+                .toList();
         if (!listed.equals(sequence == 1 ? List.of(sequence) : List.of(sequence - 1, sequence))) {
             throw superseded();
         }
         spool.markStored(next.envelope());
         reconciled = true;
         return true;
+    }
+
+    private void removeUnfinished() throws IOException {
+        try {
+            store.removeUnfinished(LogName.PREFIX);
+        } catch (StoreException _) {
+            // Only a directory keeps parts of log objects, and S3 may forbid the request.
+        }
     }
 
     private boolean create(Spool.Entry entry) throws IOException {

@@ -139,7 +139,8 @@ final class ArchiveDestination implements Destination {
     }
 
     static Optional<SnapshotInfo> newestSnapshot(Archive archive, int chain) throws IOException {
-        return archive.newestSnapshot(chain).map(each -> new SnapshotInfo(each.time().toEpochMilli(), each.auth()));
+        return archive.newestSnapshot(chain)
+                .map(each -> new SnapshotInfo(each.time().toEpochMilli(), each.auth()));
     }
 
     @Override

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Polls a number that changes with a cluster's users, roles and auth status, of which watches report nothing.
 ///
-/// The number is derived from `AuthStatus`. Where that call is missing or unsafe, it is a digest of all users and roles,
+/// The number is derived from `AuthStatus`. Where that call is missing or unsafe, it is a digest of all users and
+/// roles,
 /// which misses changes of passwords and of the status. Confined to one thread.
 final class AuthFingerprint {
     static final long UNKNOWN = -1;
@@ -70,7 +71,9 @@ final class AuthFingerprint {
             var revision = auth == null ? null : auth.get("authRevision".getBytes(UTF_8));
             var enabled = auth == null ? null : auth.get("authEnabled".getBytes(UTF_8));
             return of(
-                    revision == null || revision.length < Long.BYTES ? 0 : ByteBuffer.wrap(revision).getLong(),
+                    revision == null || revision.length < Long.BYTES
+                            ? 0
+                            : ByteBuffer.wrap(revision).getLong(),
                     Arrays.equals(enabled, new byte[] {1}));
         } catch (IOException _) {
             return UNKNOWN;

@@ -90,11 +90,7 @@ final class Follower {
     ///
     /// @param leases receives the lease ID of each put that has one
     static Follower attach(
-            RevisionReader member,
-            LogWriter writer,
-            InstantSource clock,
-            RecorderMetrics metrics,
-            LongConsumer leases)
+            RevisionReader member, LogWriter writer, InstantSource clock, RecorderMetrics metrics, LongConsumer leases)
             throws IOException {
         if (writer.gap() == null) {
             var gap = gapSinceCommit(member, writer);

@@ -99,6 +99,7 @@ public final class Recorder {
             if (last.isEmpty()) {
                 return;
             }
+            everAttached |= standby.hasReachedCluster();
             try (var destination = new ArchiveDestination(archive, last.get(), spoolLimit, settings, metrics)) {
                 resume(destination.log());
                 schedule.start(0, Optional.empty());

@@ -49,11 +49,16 @@ final class Standby {
     /// Doubles the wait after this recorder was superseded. If uploads take longer than the wait, two recorders would
     /// otherwise take over from each other for ever. An hour without that starts over.
     void backOff() {
-        boolean recent = !patience.equals(FIRST_PATIENCE) && System.nanoTime() - backedOffNanos < TimeUnit.HOURS.toNanos(1);
+        boolean recent =
+                !patience.equals(FIRST_PATIENCE) && System.nanoTime() - backedOffNanos < TimeUnit.HOURS.toNanos(1);
         var doubled = (recent ? patience : FIRST_PATIENCE).multipliedBy(2);
         patience = doubled.compareTo(LONGEST_PATIENCE) < 0 ? doubled : LONGEST_PATIENCE;
         backedOffNanos = System.nanoTime();
         everReached = true;
+    }
+
+    boolean hasReachedCluster() {
+        return everReached;
     }
 
     /// Returns the end of the log when this recorder should continue it, or empty if it was stopped.
@@ -138,7 +143,8 @@ final class Standby {
         var schedule = new SnapshotSchedule(settings.snapshotInterval());
         schedule.start(header.chain(), ArchiveDestination.newestSnapshot(archive, header.chain()));
         metrics.snapshotTaken(schedule.newestMillis());
-        if (head.clusterId() != header.clusterId() || head.revision() != header.end().revision()) {
+        if (head.clusterId() != header.clusterId()
+                || head.revision() != header.end().revision()) {
             return true;
         }
         metrics.committed(head.revision(), now);

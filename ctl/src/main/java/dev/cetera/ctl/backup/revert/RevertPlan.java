@@ -55,7 +55,10 @@ public final class RevertPlan implements Closeable {
             var key = live.getKey().toByteArray();
             long position = index.get(key);
             if (position == 0) {
-                add(Step.Action.DELETE, KeyValue.newBuilder().setKey(live.getKey()).build(), live.getModRevision());
+                add(
+                        Step.Action.DELETE,
+                        KeyValue.newBuilder().setKey(live.getKey()).build(),
+                        live.getModRevision());
                 return;
             }
             var _ = index.put(key, COMPARED);

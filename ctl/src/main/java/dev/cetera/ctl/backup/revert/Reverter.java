@@ -50,7 +50,8 @@ public final class Reverter {
     public void apply(RevertPlan plan) throws IOException {
         plan.forEach(step -> {
             if (step.action() != Step.Action.SKIP) {
-                int bytes = step.past().getSerializedSize() + step.past().getKey().size();
+                int bytes =
+                        step.past().getSerializedSize() + step.past().getKey().size();
                 if (batch.size() == BATCH_STEPS || batchBytes + bytes > BATCH_BYTES) {
                     flush();
                 }

@@ -107,7 +107,8 @@ record S3Bucket(S3Client client, String name) {
 
     /// Shortens the SDK's list of all providers to the one that was configured, if it can be told.
     private static String withoutCredentials(String message) {
-        var webIdentity = Pattern.compile("WebIdentityTokenCredentialsProvider\\(\\): (.*?), ProfileCredentialsProvider")
+        var webIdentity = Pattern.compile(
+                        "WebIdentityTokenCredentialsProvider\\(\\): (.*?), ProfileCredentialsProvider")
                 .matcher(message);
         return webIdentity.find() && !webIdentity.group(1).contains("AWS_WEB_IDENTITY_TOKEN_FILE")
                 ? "web identity: " + webIdentity.group(1)

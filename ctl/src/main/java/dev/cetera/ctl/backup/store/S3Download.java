@@ -24,7 +24,8 @@ final class S3Download extends InputStream {
     S3Download(S3Bucket bucket, String key) throws IOException {
         this.bucket = bucket;
         this.key = key;
-        this.body = bucket.call(key, 0, s3 -> s3.getObject(get -> get.bucket(bucket.name()).key(key)));
+        this.body = bucket.call(
+                key, 0, s3 -> s3.getObject(get -> get.bucket(bucket.name()).key(key)));
         this.size = Objects.requireNonNullElse(body.response().contentLength(), -1L);
         this.version = body.response().eTag();
     }
@@ -54,10 +55,11 @@ final class S3Download extends InputStream {
                 }
             }
             body.abort();
-            body = bucket.call(key, 0, s3 -> s3.getObject(get -> get.bucket(bucket.name())
-                    .key(key)
-                    .ifMatch(version)
-                    .range("bytes=" + position + "-")));
+            body = bucket.call(
+                    key,
+                    0,
+                    s3 -> s3.getObject(get ->
+                            get.bucket(bucket.name()).key(key).ifMatch(version).range("bytes=" + position + "-")));
         }
         return -1;
     }

@@ -81,7 +81,8 @@ final class S3Store implements ObjectStore {
         var key = directory + name;
         var bytes = bucket.call(key, 0, s3 -> {
             try {
-                return s3.getObjectAsBytes(get -> get.bucket(bucket.name()).key(key).range("bytes=0-" + (length - 1)))
+                return s3.getObjectAsBytes(
+                                get -> get.bucket(bucket.name()).key(key).range("bytes=0-" + (length - 1)))
                         .asByteArray();
             } catch (S3Exception e) {
                 if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
@@ -100,7 +101,10 @@ final class S3Store implements ObjectStore {
         return bucket.call(key, source.size(), s3 -> {
             try {
                 var _ = s3.putObject(
-                        put -> put.bucket(bucket.name()).key(key).ifNoneMatch("*").contentMD5(md5),
+                        put -> put.bucket(bucket.name())
+                                .key(key)
+                                .ifNoneMatch("*")
+                                .contentMD5(md5),
                         S3Bucket.body(source));
                 return true;
             } catch (S3Exception e) {
@@ -126,7 +130,10 @@ final class S3Store implements ObjectStore {
     @Override
     public void delete(String name) throws IOException {
         var key = directory + name;
-        var _ = bucket.call(key, 0, s3 -> s3.deleteObject(delete -> delete.bucket(bucket.name()).key(key)));
+        var _ = bucket.call(
+                key,
+                0,
+                s3 -> s3.deleteObject(delete -> delete.bucket(bucket.name()).key(key)));
     }
 
     /// Handles one page of uploads, which is enough for a caller that repeats it.
@@ -137,9 +144,13 @@ final class S3Store implements ObjectStore {
                 .prefix(directory + prefix)
                 .delimiter("/")
                 .build();
-        for (var upload : bucket.call(directory, 0, s3 -> s3.listMultipartUploads(request)).uploads()) {
-            var _ = bucket.call(upload.key(), 0, s3 -> s3.abortMultipartUpload(
-                    abort -> abort.bucket(bucket.name()).key(upload.key()).uploadId(upload.uploadId())));
+        for (var upload : bucket.call(directory, 0, s3 -> s3.listMultipartUploads(request))
+                .uploads()) {
+            var _ = bucket.call(
+                    upload.key(),
+                    0,
+                    s3 -> s3.abortMultipartUpload(abort ->
+                            abort.bucket(bucket.name()).key(upload.key()).uploadId(upload.uploadId())));
         }
     }
 

@@ -56,16 +56,22 @@ final class S3Upload extends OutputStream {
         if (uploadId == null) {
             var source = ObjectStore.Source.of(part, length);
             var md5 = S3Bucket.md5(source);
-            var _ = bucket.call(key, length, s3 -> s3.putObject(
-                    put -> put.bucket(bucket.name()).key(key).contentMD5(md5), S3Bucket.body(source)));
+            var _ = bucket.call(
+                    key,
+                    length,
+                    s3 -> s3.putObject(
+                            put -> put.bucket(bucket.name()).key(key).contentMD5(md5), S3Bucket.body(source)));
             return;
         }
         uploadPart();
         // Joining the parts can take minutes, so this request gets the time of one part.
-        var _ = bucket.call(key, part.length, s3 -> s3.completeMultipartUpload(end -> end.bucket(bucket.name())
-                .key(key)
-                .uploadId(uploadId)
-                .multipartUpload(upload -> upload.parts(parts))));
+        var _ = bucket.call(
+                key,
+                part.length,
+                s3 -> s3.completeMultipartUpload(end -> end.bucket(bucket.name())
+                        .key(key)
+                        .uploadId(uploadId)
+                        .multipartUpload(upload -> upload.parts(parts))));
         uploadId = null;
     }
 
@@ -76,8 +82,11 @@ final class S3Upload extends OutputStream {
             return;
         }
         try {
-            var _ = bucket.call(key, 0, s3 -> s3.abortMultipartUpload(
-                    abort -> abort.bucket(bucket.name()).key(key).uploadId(id)));
+            var _ = bucket.call(
+                    key,
+                    0,
+                    s3 -> s3.abortMultipartUpload(
+                            abort -> abort.bucket(bucket.name()).key(key).uploadId(id)));
         } catch (IOException _) {
             // The failure of the upload is reported instead. A recorder removes the parts before its next snapshot.
         }
@@ -85,21 +94,28 @@ final class S3Upload extends OutputStream {
 
     private void uploadPart() throws IOException {
         if (uploadId == null) {
-            uploadId = bucket.call(key, 0, s3 -> s3.createMultipartUpload(
-                            start -> start.bucket(bucket.name()).key(key)))
+            uploadId = bucket.call(
+                            key,
+                            0,
+                            s3 -> s3.createMultipartUpload(
+                                    start -> start.bucket(bucket.name()).key(key)))
                     .uploadId();
         }
         int number = parts.size() + 1;
         var source = ObjectStore.Source.of(part, length);
         var md5 = S3Bucket.md5(source);
-        var response = bucket.call(key, length, s3 -> s3.uploadPart(
-                upload -> upload.bucket(bucket.name())
-                        .key(key)
-                        .uploadId(uploadId)
-                        .partNumber(number)
-                        .contentMD5(md5),
-                S3Bucket.body(source)));
-        parts.add(CompletedPart.builder().partNumber(number).eTag(response.eTag()).build());
+        var response = bucket.call(
+                key,
+                length,
+                s3 -> s3.uploadPart(
+                        upload -> upload.bucket(bucket.name())
+                                .key(key)
+                                .uploadId(uploadId)
+                                .partNumber(number)
+                                .contentMD5(md5),
+                        S3Bucket.body(source)));
+        parts.add(
+                CompletedPart.builder().partNumber(number).eTag(response.eTag()).build());
         length = 0;
     }
 }

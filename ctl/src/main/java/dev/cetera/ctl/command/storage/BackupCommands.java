@@ -47,7 +47,7 @@ public final class BackupCommands {
                             FROM,
                             IDENTITY),
                     Command.of(
-                            "restore --from <backup> (--to-revision <revision> | --to-time <time>) [options]",
+                            "restore --from <backup> (--to-revision <revision> | --to-time <time> | --to-latest) [options]",
                             "Creates a member's data directory with the keys of a past moment",
                             session -> BackupRestore.run(session),
                             RestoreFlags.and(
@@ -58,6 +58,7 @@ public final class BackupCommands {
                                             "to-time",
                                             "",
                                             "restore what was received by this RFC 3339 time, such as 2026-01-31T09:30:00Z"),
+                                    Flag.bool("to-latest", false, "restore the last revision of the newest chain"),
                                     Flag.number("chain", 0, "the chain to restore from, if several have the revision"),
                                     Flag.number(
                                             "bump-revision",
@@ -68,9 +69,7 @@ public final class BackupCommands {
                                             true,
                                             "mark the raised revision as compacted; follows --bump-revision"),
                                     Flag.duration(
-                                            "unknown-lease-ttl",
-                                            "10m",
-                                            "TTL for leases whose own was not recorded"))),
+                                            "unknown-lease-ttl", "10m", "TTL for leases whose own was not recorded"))),
                     Command.<Session>of(
                                     "log --from <backup> [--prefix <prefix>] [options]",
                                     "Lists the recorded changes with their revisions and times",

@@ -84,7 +84,7 @@ final class BackupInspection {
         return json.close().toString();
     }
 
-    private static void warnOfChainsWithoutSnapshot(Session session, Catalog catalog) {
+    static void warnOfChainsWithoutSnapshot(Session session, Catalog catalog) {
         for (var chain : catalog.chains()) {
             if (chain.snapshots().isEmpty()) {
                 session.complain("Warning: chain " + chain.number() + " has no snapshot, and cannot be restored");

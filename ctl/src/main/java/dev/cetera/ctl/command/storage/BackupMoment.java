@@ -15,11 +15,17 @@ import org.jspecify.annotations.Nullable;
 
 /// The past moment that the flags of `backup restore` and `backup revert` select. Immutable.
 ///
-/// @param revision used if `time` is null
+/// @param revision used if `time` is null; 0 for the latest
 /// @param chain 0 for any
 record BackupMoment(long revision, @Nullable Instant time, long chain) {
     static BackupMoment of(Session session) throws CommandException {
         var flags = session.flags();
+        if (flags.accepts("to-latest") && flags.is("to-latest")) {
+            session.needs(
+                    !flags.isGiven("to-revision") && !flags.isGiven("to-time"),
+                    "--to-latest excludes --to-revision and --to-time");
+            return new BackupMoment(0, null, flags.number("chain"));
+        }
         session.needs(
                 flags.isGiven("to-revision") != flags.isGiven("to-time"),
                 "backup " + session.line().command().name() + " requires either --to-revision or --to-time");
@@ -47,6 +53,9 @@ record BackupMoment(long revision, @Nullable Instant time, long chain) {
         if (chains.isEmpty()) {
             throw new BackupException(catalog.location() + " has no restorable chain " + chain);
         }
-        return time == null ? RestorePoint.atRevision(chains, revision) : RestorePoint.atTime(disk, chains, time);
+        if (time != null) {
+            return RestorePoint.atTime(disk, chains, time);
+        }
+        return revision == 0 ? RestorePoint.atEnd(chains.getLast()) : RestorePoint.atRevision(chains, revision);
     }
 }

@@ -44,6 +44,9 @@ final class BackupRestore {
         var moment = BackupMoment.of(session);
         checkFlags();
         var source = BackupSource.open(session);
+        if (session.flags().is("to-latest")) {
+            BackupInspection.warnOfChainsWithoutSnapshot(session, source.catalog());
+        }
         var destination = RestoreDestination.of(session);
         var _ = InterruptibleWait.interruptibly(() -> {
             try {

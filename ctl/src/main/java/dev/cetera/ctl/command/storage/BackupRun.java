@@ -79,7 +79,8 @@ final class BackupRun {
         session.needs(spoolLimit >= MIN_SPOOL_BYTES, "--spool-limit must be at least " + MIN_SPOOL_BYTES);
         var encryption = StoreFlags.encryption(session);
         boolean remote = ObjectStore.isRemote(to);
-        var store = StoreFlags.store(session, remote ? to : Path.of(to).toAbsolutePath().normalize().toString());
+        var store = StoreFlags.store(
+                session, remote ? to : Path.of(to).toAbsolutePath().normalize().toString());
         if (!remote && !encryption.isOn() && !ArchiveCatalog.existsIn(store)) {
             return recorder -> recorder.run(Disk.real(), Path.of(to));
         }

@@ -49,7 +49,8 @@ record BackupSource(Disk disk, Catalog catalog) {
         // Without an archive, the prefix may hold a copy of a backup directory.
         var catalog = archive
                 ? ArchiveCatalog.read(store)
-                : new Catalog(store.location(), Catalog.read(cache, ObjectCache.ROOT).chains());
+                : new Catalog(
+                        store.location(), Catalog.read(cache, ObjectCache.ROOT).chains());
         return new BackupSource(cache, catalog);
     }
 }

@@ -64,7 +64,8 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
     /// Downloads and decrypts the snapshot, and returns a disk on which its name opens the result.
     Disk download() throws CommandException, IOException {
         var in = read();
-        var file = StoreFlags.closing(session, new TemporaryFile(Disk.real(), session.terminal().temporaryDirectory()));
+        var file = StoreFlags.closing(
+                session, new TemporaryFile(Disk.real(), session.terminal().temporaryDirectory()));
         var _ = FileStreams.write(file.file(), 0, in::transferTo);
         return file.on(Path.of(name));
     }

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -29,9 +30,10 @@ final class S3StoreTest {
     private final ObjectStore store;
 
     S3StoreTest() throws IOException {
-        server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::respond);
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::respond);
         server.start();
-        store = open("s3://bucket/a/b/", "http://localhost:" + server.getAddress().getPort());
+        store = open(
+                "s3://bucket/a/b/", "http://localhost:" + server.getAddress().getPort());
     }
 
     private static ObjectStore open(String url, String endpoint) throws IOException {
@@ -78,7 +80,10 @@ final class S3StoreTest {
     @Test
     void aListingFollowsItsPagesAndRetriesAServerError() throws IOException {
         var page = "<ListBucketResult>%s<Contents><Key>a/b/%s</Key></Contents></ListBucketResult>";
-        reply(200, page.formatted("<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>", "x1"));
+        reply(
+                200,
+                page.formatted(
+                        "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>", "x1"));
         refuse(500, "InternalError");
         reply(200, page.formatted("<IsTruncated>false</IsTruncated>", "x2"));
         assertThat(store.list("x", "x0")).containsExactly("x1", "x2");
