@@ -221,20 +221,16 @@ final class SnapshotExchange implements Exchange {
     private void written(int length) {
         int left = queuedBytes.addAndGet(-length);
         if (left < LOW_WATERMARK && left + length >= LOW_WATERMARK) {
-            channel.eventLoop().execute(() -> channel.config().setAutoRead(true));
+            onEventLoop(() -> channel.config().setAutoRead(true));
         }
     }
 
     /// Discards any further content and responds to the sender, unless the request was aborted.
     private void end(@Nullable String failure, boolean aborted) {
-        channel.eventLoop().execute(() -> {
+        onEventLoop(() -> {
             ended = true;
             receiving = false;
-            for (var part = parts.poll(); part != null; part = parts.poll()) {
-                if (part instanceof Part.Bytes(ByteBuf bytes)) {
-                    bytes.release();
-                }
-            }
+            releaseQueued();
             channel.config().setAutoRead(true);
             if (failure != null) {
                 var line = "failed to save KV snapshot (" + failure + ")";
@@ -246,5 +242,24 @@ final class SnapshotExchange implements Exchange {
                 peerContext.log().warning("the transfer of an incoming database snapshot was aborted");
             }
         });
+    }
+
+    /// Runs a task on the connection's event loop. A slow disk can outlast that loop at shutdown; nothing more is
+    /// queued then, and this thread releases the rest.
+    private void onEventLoop(Runnable task) {
+        try {
+            channel.eventLoop().execute(task);
+        } catch (RejectedExecutionException _) {
+            releaseQueued();
+            parts.add(new Part.Aborted());
+        }
+    }
+
+    private void releaseQueued() {
+        for (var part = parts.poll(); part != null; part = parts.poll()) {
+            if (part instanceof Part.Bytes(ByteBuf bytes)) {
+                bytes.release();
+            }
+        }
     }
 }

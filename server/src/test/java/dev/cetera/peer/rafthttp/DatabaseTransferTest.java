@@ -187,4 +187,23 @@ final class DatabaseTransferTest {
         two.accepted.forEach(channel -> channel.close().syncUninterruptibly());
         assertDelivered(source, "2 failed");
     }
+
+    /// The leak check of the class is the assertion that the queued buffers are released.
+    @Test
+    void aDiskThatOutlastsTheEventLoopAbandonsTheDatabase() {
+        var ready = new CountDownLatch(1);
+        two.inbound.diskReady = ready;
+        byte[] bytes = random(30 << 20);
+        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), new Bytes(bytes, bytes.length)));
+        await(
+                "it is under way",
+                SOON,
+                () -> two.accepted.stream()
+                        .anyMatch(channel -> !channel.config().isAutoRead()));
+        one.close();
+        eventLoops.close();
+        ready.countDown();
+        await("the receiver gives it up", SOON, () -> two.inbound.abandoned.get() == 1);
+        assertThat(two.inbound.databases).isEmpty();
+    }
 }

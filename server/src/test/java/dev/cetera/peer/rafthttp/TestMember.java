@@ -108,6 +108,9 @@ final class TestMember implements AutoCloseable {
     /// The port and the connections go, as when the process is killed.
     @Override
     public void close() {
+        if (!port.isOpen()) {
+            return;
+        }
         port.close().syncUninterruptibly();
         peers.close();
         accepted.forEach(channel -> channel.close().syncUninterruptibly());
