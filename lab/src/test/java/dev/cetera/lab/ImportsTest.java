@@ -31,8 +31,8 @@ class ImportsTest {
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory
-            node node.spi node.release node.bootstrap node.snapshot node.raft node.apply node.lease node.task
-            node.engine
+            node node.spi node.release node.bootstrap node.join node.snapshot node.raft node.apply node.lease node.task
+            node.engine node.autopilot
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
             net http http.ops http.json http.v2 http2 listener discovery

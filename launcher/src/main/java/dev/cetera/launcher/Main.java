@@ -25,12 +25,14 @@ import dev.cetera.version.Version;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The server program: parses the arguments, starts a member, and serves until a signal or a fatal error.
 ///
@@ -46,6 +48,10 @@ public final class Main {
     private static final int EXIT_REMOVED = 0;
     static final int EXIT_FATAL = 1;
     private static final int EXIT_UNREADABLE = 2;
+
+    /// Not an exit code: the member has found damage, and its next start repairs it.
+    private static final int RESTART = -1;
+
     static final int EXIT_BY_SIGNAL = 128;
 
     private final NodeFactory factory;
@@ -161,26 +167,32 @@ public final class Main {
 
     private int serve(Config config, NodeFactory nodes, Logs logs, SystemdNotifier systemd)
             throws InterruptedException {
-        var end = new CompletableFuture<Integer>();
+        var signalled = new CompletableFuture<Integer>();
+        var stopping = new AtomicBoolean();
         Signals.handle(signal -> {
-            if (!end.complete(EXIT_BY_SIGNAL + signal)) {
+            if (stopping.getAndSet(true)) {
                 Signals.die(signal); // second signal: exit immediately
             }
+            signalled.complete(EXIT_BY_SIGNAL + signal);
         });
+        int code;
+        do {
+            code = serveOnce(config, nodes, logs, systemd, signalled);
+        } while (code == RESTART);
+        return code > EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
+    }
+
+    private int serveOnce(
+            Config config, NodeFactory nodes, Logs logs, SystemdNotifier systemd, CompletableFuture<Integer> signalled) {
+        var end = signalled.copy();
         Cetera cetera;
         try {
-            cetera = Standalone.start(config, nodes, logs::level, why -> {
-                if (why instanceof RemovedException) {
-                    end.complete(EXIT_REMOVED);
-                } else if (why instanceof RuntimeException bug && !(bug instanceof UncheckedIOException)) {
-                    LOG.critical(reason(bug), bug);
-                    end.complete(EXIT_FATAL);
-                } else {
-                    LOG.critical(reason(why));
-                    end.complete(EXIT_FATAL);
-                }
-            });
+            cetera = Standalone.start(
+                    config, nodes, logs::level, why -> end.complete(exitCode(config, why)), signalled::isDone);
         } catch (IOException | RuntimeException failed) {
+            if (failed instanceof InterruptedIOException && signalled.isDone()) {
+                return signalled.join();
+            }
             LOG.critical(reason(failed));
             return EXIT_FATAL;
         }
@@ -189,13 +201,28 @@ public final class Main {
         if (code > EXIT_BY_SIGNAL) {
             SIGNAL_LOG.notice("received " + Signals.name(code - EXIT_BY_SIGNAL) + " signal, shutting down...");
             systemd.stopping();
-            cetera.close();
-            return ProcessHandle.current().pid() == 1 ? 0 : code;
         }
-        if (code == EXIT_REMOVED) {
-            cetera.close();
+        if (code != EXIT_FATAL) {
+            cetera.close(); // after another failure nothing more may be written, so the process just ends
         }
-        return code; // a failed member is not closed gracefully, because nothing more may be written
+        return code;
+    }
+
+    /// Logs why a member has ended, and returns the exit code or [#RESTART].
+    private static int exitCode(Config config, Throwable why) {
+        if (why instanceof RemovedException) {
+            return EXIT_REMOVED;
+        }
+        if (Standalone.isRepairable(config, why)) {
+            LOG.error("restarting the member to repair it: " + reason(why));
+            return RESTART;
+        }
+        if (why instanceof RuntimeException bug && !(bug instanceof UncheckedIOException)) {
+            LOG.critical(reason(bug), bug);
+        } else {
+            LOG.critical(reason(why));
+        }
+        return EXIT_FATAL;
     }
 
     private static int serveProxy(Config config, SystemdNotifier systemd) {

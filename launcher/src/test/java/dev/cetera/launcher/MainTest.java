@@ -10,6 +10,7 @@ import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.Standalone;
+import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.LogLines;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.FakeNode;
@@ -283,7 +284,7 @@ final class MainTest {
         args[2] = "--listen-client-urls=http://0.0.0.0:0,http://127.0.0.1:0";
         var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
         try (var log = new LogLines("embed");
-                var cetera = Standalone.start(config, new Fake(), _ -> {}, _ -> {})) {
+                var cetera = startMember(config, new Fake(), _ -> {}, _ -> {})) {
             cetera.awaitServing(10_000);
             var bound = cetera.clientAddresses();
             assertThat(log.lines)
@@ -302,7 +303,7 @@ final class MainTest {
         var args = arguments();
         args[6] = "--listen-metrics-urls=http://" + QUIET + ":" + port;
         var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
-        try (var _ = Standalone.start(config, fake, _ -> {}, _ -> {});
+        try (var _ = startMember(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             var metrics = http.send(page(port, "/metrics"), BodyHandlers.ofString());
             assertThat(metrics.body()).contains("etcd_server_has_leader 0\n");
@@ -328,7 +329,7 @@ final class MainTest {
     void whatWaitsForAMemberToServeDoesNotHoldItUp() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = Standalone.start(config, fake, _ -> {}, _ -> {})) {
+        try (var cetera = startMember(config, fake, _ -> {}, _ -> {})) {
             var told = cetera.serving().thenApply(_ -> Thread.currentThread());
             fake.ready.complete(null);
             assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
@@ -343,7 +344,7 @@ final class MainTest {
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
         var answers = new ArrayList<Integer>();
         try (var http = HttpClient.newHttpClient();
-                var cetera = Standalone.start(config, fake, _ -> {}, _ -> {})) {
+                var cetera = startMember(config, fake, _ -> {}, _ -> {})) {
             cetera.awaitServing(10_000);
             var port = cetera.clientAddresses().getFirst().getPort();
             var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics"))
@@ -360,7 +361,7 @@ final class MainTest {
     @Test
     void aMemberThatIsClosedInAHurryClosesItsPortsAllTheSame() throws Exception {
         var before = InternalChannelz.instance().getServers(0, 1000).servers;
-        var cetera = Standalone.start(Config.ofFlags(arguments()), new Fake(), _ -> {}, _ -> {});
+        var cetera = startMember(Config.ofFlags(arguments()), new Fake(), _ -> {}, _ -> {});
         Thread.currentThread().interrupt();
         cetera.close();
         assertThat(Thread.interrupted()).isTrue();
@@ -378,7 +379,7 @@ final class MainTest {
             throw new NoSuchMethodError("not in this gRPC");
         };
         var config = Config.ofFlags(arguments());
-        assertThatThrownBy(() -> Standalone.start(config, fake, _ -> {}, _ -> {}))
+        assertThatThrownBy(() -> startMember(config, fake, _ -> {}, _ -> {}))
                 .isInstanceOf(NoSuchMethodError.class);
         assertThat(fake.closed).isTrue();
     }
@@ -392,7 +393,7 @@ final class MainTest {
             return fake;
         };
         var told = new CompletableFuture<Thread>();
-        try (var cetera = Standalone.start(
+        try (var cetera = startMember(
                 Config.ofFlags(arguments()), dying, _ -> {}, _ -> told.complete(Thread.currentThread()))) {
             assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
             assertThat(cetera.serving())
@@ -405,7 +406,7 @@ final class MainTest {
     @Test
     void whoWaitsForAMemberToServeIsToldThatItWasClosed() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
-        var cetera = Standalone.start(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
+        var cetera = startMember(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
         cetera.close();
         assertThat(cetera.serving())
                 .failsWithin(10, TimeUnit.SECONDS)
@@ -423,7 +424,7 @@ final class MainTest {
             closing.complete(null);
             goOn.join();
         };
-        var cetera = Standalone.start(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
+        var cetera = startMember(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
         var first = Thread.ofPlatform().start(cetera::close);
         closing.get(10, TimeUnit.SECONDS);
         var closed = new CompletableFuture<Boolean>();
@@ -448,7 +449,7 @@ final class MainTest {
     void anEmbeddedMemberServesAndCloses() throws Exception {
         var fake = new Fake();
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = Standalone.start(config, fake, _ -> {}, _ -> {});
+        try (var cetera = startMember(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             cetera.awaitServing(10_000);
             var uri = URI.create(
@@ -476,11 +477,11 @@ final class MainTest {
         int port = freePort();
         var config = withClientUrls(
                 "http://" + QUIET + ":" + port, "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
-        try (var cetera = Standalone.start(config, fake, _ -> {}, _ -> {});
+        try (var cetera = startMember(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
             assertThatThrownBy(() -> new Socket(QUIET, port).close()).isInstanceOf(ConnectException.class);
-            assertThatThrownBy(() -> Standalone.start(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
+            assertThatThrownBy(() -> startMember(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
                     .hasMessage("listen tcp " + QUIET + ":" + port + ": bind: address already in use");
             fake.ready.complete(null);
             cetera.awaitServing(10_000);
@@ -493,7 +494,7 @@ final class MainTest {
     @Test
     void theOnlyMemberOfANewClusterAcceptsConnectionsBeforeItServes() throws Exception {
         int port = freePort();
-        try (var _ = Standalone.start(
+        try (var _ = startMember(
                         withClientUrls("http://" + QUIET + ":" + port),
                         new Fake(new CompletableFuture<>()),
                         _ -> {},
@@ -507,7 +508,7 @@ final class MainTest {
     void aMemberThatIsClosedBeforeItServesReleasesItsClientPort() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         int port = freePort();
-        Standalone.start(withClientUrls("http://" + QUIET + ":" + port), fake, _ -> {}, _ -> {})
+        startMember(withClientUrls("http://" + QUIET + ":" + port), fake, _ -> {}, _ -> {})
                 .close();
         fake.ready.complete(null);
         try (var socket = new ServerSocket(port, 1, InetAddress.ofLiteral(QUIET))) {
@@ -527,5 +528,11 @@ final class MainTest {
                 var socket = new Socket(QUIET, port)) {
             assertThat(socket.isConnected()).isTrue();
         }
+    }
+
+    private static Cetera startMember(
+            Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> end)
+            throws IOException {
+        return Standalone.start(config, factory, logLevel, end, () -> false);
     }
 }

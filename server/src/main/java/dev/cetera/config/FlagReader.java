@@ -109,6 +109,7 @@ final class FlagReader {
         FeatureGate.check(flags, notes);
         checkLogging();
         checkEtcdRules();
+        checkAutopilot();
         rejectUnsupported();
         noteIgnored();
 
@@ -312,6 +313,21 @@ final class FlagReader {
         if (!flags.get(MemberSetting.COMPACT_HASH_CHECK_TIME).isPositive()) {
             throw conflict("--" + OldNames.given(flags, MemberSetting.COMPACT_HASH_CHECK_TIME.name())
                     + " must be >0 (set to " + flags.text(MemberSetting.COMPACT_HASH_CHECK_TIME) + ")");
+        }
+    }
+
+    private void checkAutopilot() throws ConflictException {
+        if (!flags.get(MemberSetting.AUTOPILOT)) {
+            for (var setting : List.<Setting<?>>of(MemberSetting.JOIN, MemberSetting.JOIN_USER)) {
+                if (flags.isChanged(setting)) {
+                    throw conflict("--" + setting.name() + " requires --autopilot");
+                }
+            }
+        } else if (flags.isChanged(MemberSetting.DISCOVERY) || flags.isChanged(MemberSetting.DISCOVERY_ENDPOINTS)) {
+            throw conflict("--autopilot cannot be used with a discovery service; set --initial-cluster or --join");
+        } else if (flags.isChanged(MemberSetting.JOIN) && !flags.isSet(MemberSetting.INITIAL_CLUSTER)) {
+            // The default initial cluster consists of this member alone, which must not bootstrap it.
+            flags.put(MemberSetting.INITIAL_CLUSTER_STATE.name(), EXISTING);
         }
     }
 

@@ -48,6 +48,10 @@ public final class MemberSetting {
     public static final Setting<String> DISCOVERY_SRV = Setting.text("discovery-srv");
     static final Setting<Boolean> STRICT_RECONFIG_CHECK = Setting.bool("strict-reconfig-check");
     public static final Setting<Boolean> STRICT_JOIN_CHECK = Setting.bool("strict-join-check");
+    public static final Setting<Boolean> AUTOPILOT = Setting.bool("autopilot");
+    public static final Setting<List<Url>> JOIN = Setting.urls("join");
+    public static final Setting<String> JOIN_USER = Setting.text("join-user");
+    public static final Setting<String> JOIN_PASSWORD = Setting.text("join-password");
     public static final Setting<Boolean> ENABLE_V2 = Setting.bool("enable-v2");
     static final Setting<String> AUTO_COMPACTION_RETENTION = Setting.text("auto-compaction-retention");
     static final Setting<String> AUTO_COMPACTION_MODE = Setting.text("auto-compaction-mode");

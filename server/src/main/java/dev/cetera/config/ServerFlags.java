@@ -326,6 +326,22 @@ final class ServerFlags {
                         SETTING,
                         "Refuse to join with an empty data directory under the ID of a member that has run before."),
                 flag(
+                        MemberSetting.AUTOPILOT,
+                        "false",
+                        SETTING,
+                        "Join, replace and promote members, and stay below the quota, automatically (Cetera only)."),
+                flag(
+                        MemberSetting.JOIN,
+                        "",
+                        SETTING,
+                        "Comma-separated peer URLs of the cluster to join. Needs --autopilot; ignored when the member has data."),
+                flag(
+                        MemberSetting.JOIN_USER,
+                        "",
+                        SETTING,
+                        "User with the role root, to join a cluster with authentication but without peer certificates."),
+                flag(MemberSetting.JOIN_PASSWORD, "", SETTING, "Password of --join-user."),
+                flag(
                         MemberSetting.ENABLE_V2,
                         "true",
                         SETTING,

@@ -31,6 +31,8 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.FirstStart;
+import dev.cetera.node.spi.AutopilotAction;
+import dev.cetera.peer.api.AutopilotEndpoints;
 import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.peer.client.HttpPeerClient;
 import dev.cetera.peer.rafthttp.PeerOptions;
@@ -61,6 +63,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -109,7 +112,8 @@ public final class Cetera implements AutoCloseable {
     /// Starts a member inside an application. Returns once the member is running, which may be before it can serve
     /// clients; see [#serving] and [#clientAddresses]. Signal handling and the log level are left to the
     /// application. With a discovery service, a new member first waits until all initial members have registered;
-    /// an interrupt ends that wait.
+    /// an interrupt ends that wait. With `--autopilot`, a member without usable data likewise waits until a cluster
+    /// has admitted it, and one that has ended because of damage is repaired by its next start.
     ///
     /// @param config the member's configuration, for example from [Config#ofFlags]
     /// @param end called once, on a dedicated thread, if the member cannot continue, or with a
@@ -120,7 +124,7 @@ public final class Cetera implements AutoCloseable {
         if (!config.settings().get(MemberSetting.PROXY).equals("off")) {
             throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
         }
-        var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end);
+        var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end, () -> false);
         if (isSingleMember(cetera.config)) {
             // Clients of a single member cannot fail over, and may connect as soon as this method returns.
             try {
@@ -134,8 +138,24 @@ public final class Cetera implements AutoCloseable {
     }
 
     private static boolean isSingleMember(Config config) {
-        return Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
+        return !config.settings().get(MemberSetting.AUTOPILOT)
+                && Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
                 .allMatch(entry -> entry.startsWith(config.name() + "="));
+    }
+
+    /// Starts a member, after it has joined a cluster if it runs autopilot.
+    ///
+    /// @param cancelled see [JoinStep#start]
+    static Cetera start(
+            Config config,
+            NodeFactory factory,
+            Consumer<LogLevel> logLevel,
+            Consumer<Throwable> fatal,
+            BooleanSupplier cancelled)
+            throws IOException {
+        return config.settings().get(MemberSetting.AUTOPILOT)
+                ? JoinStep.start(config, cancelled, () -> start(config, factory, logLevel, fatal))
+                : start(config, factory, logLevel, fatal);
     }
 
     /// As [#start(Config, Consumer)], with the member created by `factory`.
@@ -218,7 +238,10 @@ public final class Cetera implements AutoCloseable {
         }
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
-        peer.serve(all, PeerEndpoints.router(node, dialing::certificateRejection));
+        peer.serve(
+                all,
+                PeerEndpoints.router(node, dialing::certificateRejection)
+                        .with(AutopilotEndpoints.routes(node, listeners::verifiesPeers)));
         peerTransport.start(running.inbound());
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(client::disconnect);
@@ -246,6 +269,8 @@ public final class Cetera implements AutoCloseable {
         try {
             Thread.ofPlatform().daemon(true).name("end").start(() -> {
                 try {
+                    var running = member;
+                    JoinStep.recordFailure(config, why, running == null ? List.of() : running.node().members());
                     undoRejectedStart(why);
                 } finally {
                     fatal.accept(why);
@@ -481,9 +506,18 @@ public final class Cetera implements AutoCloseable {
         metrics.mvcc.currentRevision.follow(node::revision);
         metrics.v2.follow(() -> node.v2().store().stats());
         metrics.server.authRevision.follow(node::authRevision);
+        if (config.settings().get(MemberSetting.AUTOPILOT)) {
+            for (var action : AutopilotAction.values()) {
+                var _ = metrics.cluster.autopilotActions(action.label());
+            }
+        }
         Settings.gateStages()
                 .forEach((name, stage) -> metrics.cluster.featureGate(
                         name, stage, config.settings().gate(name)));
+    }
+
+    Metrics metrics() {
+        return metrics;
     }
 
     /// Clients are identified by their certificate's common name only if client certificates are required.

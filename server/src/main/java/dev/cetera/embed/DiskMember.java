@@ -140,7 +140,7 @@ final class DiskMember implements NodeFactory.Running {
         }
     }
 
-    private static MemberConfig memberConfig(Config config) {
+    static MemberConfig memberConfig(Config config) {
         var raft = config.raft();
         var walDir = config.walDir();
         return new MemberConfig(

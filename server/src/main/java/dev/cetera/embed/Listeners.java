@@ -129,6 +129,14 @@ public final class Listeners {
 
     // Peer listeners
 
+    /// Returns whether every peer URL admits only callers with a verified certificate.
+    boolean verifiesPeers() {
+        boolean demanded = peers.demand()
+                || !peers.authority().isEmpty()
+                || (!peers.trust().isEmpty() && trustedCaRequiresCerts.getAsBoolean());
+        return demanded && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
+    }
+
     List<MuxListener.Address> peers() throws IOException {
         if (!peers.isEmpty()) {
             LOG.info("peerTLS: " + shown(peers));

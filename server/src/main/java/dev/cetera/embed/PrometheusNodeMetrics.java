@@ -8,6 +8,7 @@ import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.runtime.MemberRuntime;
+import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.rpc.watch.WatchLoop;
@@ -207,6 +208,11 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     @Override
     public void learnerPromotionFailed(String reason) {
         metrics.learners.promotionFailed(reason);
+    }
+
+    @Override
+    public void autopilotActed(AutopilotAction action) {
+        metrics.cluster.autopilotActed(action.label());
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.version.Version;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// The steps of [Cetera#start(Config, Consumer)] one by one, for the launcher, which sets up the server log and
@@ -40,8 +41,19 @@ public final class Standalone {
     ///
     /// @param logLevel called when an operator changes the log level over HTTP
     /// @param end called once, on a dedicated thread, if the member cannot continue or was removed
-    public static Cetera start(Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> end)
+    /// @param cancelled polled while a member with `--autopilot` waits to join a cluster; the start then fails
+    public static Cetera start(
+            Config config,
+            NodeFactory factory,
+            Consumer<LogLevel> logLevel,
+            Consumer<Throwable> end,
+            BooleanSupplier cancelled)
             throws IOException {
-        return Cetera.start(config, factory, logLevel, end);
+        return Cetera.start(config, factory, logLevel, end, cancelled);
+    }
+
+    /// Returns whether autopilot repairs a member that has ended with this failure when it is started again.
+    public static boolean isRepairable(Config config, Throwable failure) {
+        return JoinStep.isRepairable(config, failure);
     }
 }

@@ -14,6 +14,7 @@ public final class ClusterMetrics {
 
     private final Registry registry;
     private final Map<Long, Counter> disconnects = new ConcurrentHashMap<>();
+    private final Map<String, Counter> autopilotActions = new ConcurrentHashMap<>();
     private volatile String local = "";
 
     ClusterMetrics(Registry registry) {
@@ -63,6 +64,18 @@ public final class ClusterMetrics {
                                 "Remote",
                                 Long.toHexString(peer)))
                 .increment();
+    }
+
+    /// Registers the counter of an action of autopilot at 0, so that its first increase is visible.
+    public Counter autopilotActions(String action) {
+        return autopilotActions.computeIfAbsent(
+                action,
+                _ -> registry.counter(
+                        "cetera_autopilot_actions_total", "Actions that autopilot has taken.", "action", action));
+    }
+
+    public void autopilotActed(String action) {
+        autopilotActions(action).increment();
     }
 
     /// Reports a feature gate.

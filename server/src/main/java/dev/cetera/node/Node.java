@@ -4,6 +4,8 @@ import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
@@ -233,4 +235,7 @@ public interface Node extends PeerRequestHandler {
 
     /// Performs the next step of changing the cluster's release, and reports the remaining steps.
     void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback);
+
+    /// Queries all members, and reports their health and the work of autopilot. It needs no quorum.
+    void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback);
 }

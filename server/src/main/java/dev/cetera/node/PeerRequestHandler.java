@@ -1,5 +1,8 @@
 package dev.cetera.node;
 
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
@@ -54,4 +57,13 @@ public interface PeerRequestHandler {
     /// Hashes the keys up to a revision, or the current revision if it is 0. Fails with `COMPACTED` or
     /// `FUTURE_REVISION` if the revision is unavailable.
     void hashKv(long revision, Callback<HashKVResponse> callback);
+
+    /// Returns this member's state, for autopilot and the cluster status.
+    MemberReport report();
+
+    /// Handles a request to join the cluster, which its sender repeats until the member list contains its ID.
+    ///
+    /// @param certified whether the peer port has verified the sender's certificate
+    /// @param callback fails with `NOT_CAPABLE` unless this member runs autopilot
+    void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback);
 }

@@ -7,6 +7,11 @@ import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
@@ -511,6 +516,23 @@ public final class FakeNode implements Node, AutoCloseable {
     public void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
         seen.add(request);
         answer(callback, ChangeReleaseResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback) {
+        seen.add(request);
+        answer(callback, ClusterStatusResponse.getDefaultInstance());
+    }
+
+    @Override
+    public MemberReport report() {
+        return MemberReport.newBuilder().setState(MemberReport.State.RUNNING).setID(memberId()).build();
+    }
+
+    @Override
+    public void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback) {
+        seen.add(request);
+        answer(callback, JoinResponse.newBuilder().setRefused(!certified).build());
     }
 
     @Override

@@ -138,6 +138,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private long compactingSince;
 
     private final ArrayDeque<Task.Compact> compactions = new ArrayDeque<>();
+
+    /// Whether `compactions` is non-empty, for other threads.
+    private volatile boolean compacting;
     /// The time since which the compaction queue has been non-empty. Valid only while it is non-empty.
     private long busySince;
 
@@ -182,6 +185,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 case Task.Commit() -> commit = true;
                 case Task.Compact compact -> {
                     compactions.add(compact);
+                    compacting = true;
                     if (compactions.size() == 1) {
                         busySince = time.nanos();
                         continueSoon.run();
@@ -320,6 +324,11 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
     }
 
+    /// Returns whether a compaction has revisions left to remove. Thread-safe.
+    public boolean isCompacting() {
+        return compacting;
+    }
+
     private void compactStep() throws IOException {
         var compact = compactions.peek();
         if (compact == null) {
@@ -349,6 +358,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         if (!more) {
             compactions.remove();
+            compacting = !compactions.isEmpty();
             long took = time.nanos() - compactingSince;
             compactingSince = 0;
             if (!compact.physicalHalf().isOverthrown()) {

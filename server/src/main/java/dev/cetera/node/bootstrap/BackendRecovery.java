@@ -65,7 +65,7 @@ final class BackendRecovery {
     private Backend installReceived(long index, String state) throws IOException {
         var received = snapshots.database(index);
         if (!disk.exists(received)) {
-            throw new StartException(
+            throw StartException.damaged(
                     NO_BACKEND + " (" + backendFile + " " + state + ", and the snapshot is of index " + index + ")");
         }
         requireAtLeast(index, received);
@@ -82,7 +82,7 @@ final class BackendRecovery {
         if (found == 0) {
             LOG.warning("consistent index never saved (snapshot index=" + index + ")");
         } else if (found < index) {
-            throw new StartException("database file (" + received + " index " + found
+            throw StartException.damaged("database file (" + received + " index " + found
                     + ") does not match with snapshot (index " + index + ").");
         }
     }

@@ -120,7 +120,7 @@ public final class Bootstrap {
         boolean booted = false;
         try {
             var v2Deprecation = new V2Deprecation(config.settings());
-            bootstrap.prepareDirectories();
+            prepareDirectories(disk, config);
             var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart(v2Deprecation) : bootstrap.begin();
             bootstrap.forceGuard.recordStart();
             booted = true;
@@ -149,21 +149,21 @@ public final class Bootstrap {
         }
     }
 
-    private void prepareDirectories() throws IOException {
-        makeWritable(config.dataDir(), "cannot access data directory: ");
-        makeWritable(config.memberDir(), "cannot access member directory: ");
-        makeWritable(config.snapDir(), "create snapshot directory error: ");
+    static void prepareDirectories(Disk disk, MemberConfig config) throws IOException {
+        makeWritable(disk, config.dataDir(), "cannot access data directory: ");
+        makeWritable(disk, config.memberDir(), "cannot access member directory: ");
+        makeWritable(disk, config.snapDir(), "create snapshot directory error: ");
         var ownWalDir = config.walDir();
         var parent = ownWalDir == null ? null : ownWalDir.toAbsolutePath().getParent();
         if (parent != null) {
-            createDurably(parent);
+            createDurably(disk, parent);
         }
     }
 
-    private void makeWritable(Path dir, String errorPrefix) throws StartException {
+    private static void makeWritable(Disk disk, Path dir, String errorPrefix) throws StartException {
         try {
             DirPermissionCheck.lookFor(disk, dir);
-            createDurably(dir);
+            createDurably(disk, dir);
             var probe = dir.resolve(".touch");
             disk.open(probe, OpenMode.CREATE).close();
             disk.delete(probe);
@@ -176,7 +176,7 @@ public final class Bootstrap {
     /// file below it. Existing directories are synced too, since an earlier start may have been killed between
     /// creating and syncing them. Stops at the first unwritable ancestor: this member created no entry there, and a
     /// read-only file system rejects the sync.
-    private void createDurably(Path dir) throws IOException {
+    private static void createDurably(Disk disk, Path dir) throws IOException {
         disk.createDirectories(dir);
         var parent = dir.toAbsolutePath().getParent();
         while (parent != null && disk.isWritable(parent)) {
@@ -229,7 +229,7 @@ public final class Bootstrap {
 
     /// Writes the first WAL entries. Each initial member's log starts with committed entries that add all initial
     /// members. A joining member's log starts empty.
-    private static RecoveredState writeFirstEntries(Wal wal, InitialState initialState) throws IOException {
+    static RecoveredState writeFirstEntries(Wal wal, InitialState initialState) throws IOException {
         var entries = new ArrayList<Entry>();
         for (ConfChange change : initialState.founders()) {
             entries.add(new Entry(1, entries.size() + 1, EntryType.CONF_CHANGE, RaftCodec.encode(change)));
@@ -252,10 +252,11 @@ public final class Bootstrap {
             var setAside = snapshots.setAside();
             boolean mayFollow = refused instanceof CorruptionException
                     || String.valueOf(refused.getMessage()).endsWith(SEGMENT_MISSING);
-            if (setAside.isEmpty() || !mayFollow) {
+            if (!mayFollow || (setAside.isEmpty() && refused instanceof CorruptionException)) {
                 throw refused;
             }
-            throw new IOException(refused.getMessage() + "; damaged snapshots: " + setAside, refused);
+            throw StartException.damaged(
+                    refused.getMessage() + (setAside.isEmpty() ? "" : "; damaged snapshots: " + setAside), refused);
         }
     }
 
@@ -269,8 +270,12 @@ public final class Bootstrap {
         } else if (!disk.exists(config.backendFile())) {
             requireNotRestored(Wal.validSnapshots(disk, config.logDir()));
         }
+        boolean hadBackend = disk.exists(config.backendFile());
         var backend =
                 opened(new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
+        if (!hadBackend) {
+            disk.syncDirectory(config.snapDir());
+        }
         requireServable(backend);
         var mark = snapshot == null
                 ? Wal.SnapshotMark.NONE
@@ -313,7 +318,7 @@ public final class Bootstrap {
         // An initial member's first entries are committed, so a commit index of 0 means a joining member that has not
         // learned its peers yet.
         boolean knowsNoPeers = recovered.hardState().commit() == 0;
-        List<Member> remotes = knowsNoPeers ? new ExistingCluster(config, environment).others() : List.of();
+        List<Member> remotes = knowsNoPeers ? remotes() : List.of();
         return new Result(
                 memberId,
                 clusterId,
@@ -325,6 +330,11 @@ public final class Bootstrap {
                 snapshots,
                 remotes,
                 forced);
+    }
+
+    private List<Member> remotes() throws IOException {
+        var stored = AutopilotFile.read(disk, config.memberDir()).members();
+        return stored.isEmpty() ? new ExistingCluster(config, environment).others() : stored;
     }
 
     /// Rejects a backend from a newer release before any file is changed.
@@ -376,7 +386,7 @@ public final class Bootstrap {
     /// on another disk, it would be replayed on an empty store, and this member would silently diverge.
     private void requireNotRestored(List<Wal.SnapshotMark> marks) throws StartException {
         if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
-            throw new StartException(
+            throw StartException.damaged(
                     "this member was restored from a backup, and its keys are lost: found neither "
                             + config.backendFile() + " nor the snapshot that the WAL in " + config.logDir()
                             + " begins with; remove the member from its cluster and add it again, or restore the cluster again");
@@ -483,7 +493,7 @@ public final class Bootstrap {
             v2Store.recover(snapshot.data());
             members.load();
         } catch (V2FormatException damaged) {
-            throw new StartException(
+            throw StartException.damaged(
                     "recovering store from snapshot error: " + damaged.getMessage() + " ("
                             + snapshots.file(snapshot.meta()) + ")",
                     damaged);

@@ -127,6 +127,7 @@ public final class Engine implements RaftReceiver {
 
     private final RaftLoop raft;
     private final Applier applier;
+    private final Committer committer;
     private final Loops loops;
 
     /// Whether a tick is queued for the raft loop. Queuing a second one would make raft's timers run fast.
@@ -229,7 +230,7 @@ public final class Engine implements RaftReceiver {
         this.walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
         this.walWriter = new WalWriter(
                 wal, result.snapshots(), walEffects.newestSnapshot(), walEffects, transport, time, nodeMetrics);
-        var committer = committer(result, environment);
+        this.committer = committer(result, environment);
         this.diskStallStepDown = new DiskStallStepDown(
                 this::status,
                 this::backendIsBehind,
@@ -433,6 +434,16 @@ public final class Engine implements RaftReceiver {
     /// See [DivergenceCheck#diverged].
     public CompletableFuture<String> diverged() {
         return divergenceCheck.diverged().copy();
+    }
+
+    /// Takes this member out of service, because another check has found that it differs from the majority.
+    public void declareDiverged(String difference) {
+        divergenceCheck.diverged().complete(difference);
+    }
+
+    /// See [Committer#isCompacting].
+    public boolean isCompacting() {
+        return committer.isCompacting();
     }
 
     /// See [DivergenceCheck#sawDifference].

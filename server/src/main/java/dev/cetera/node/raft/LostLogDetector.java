@@ -52,7 +52,7 @@ final class LostLogDetector {
     /// @throws IOException if the raft log was lost
     void check(Raft raft) throws IOException {
         if (confirmation != null) {
-            throw new StartException("this member's raft log was lost or truncated: it ends at index "
+            throw StartException.damaged("this member's raft log was lost or truncated: it ends at index "
                     + raft.lastIndex()
                     + ", but leader " + MemberId.text(confirmation.from()) + " has its acknowledgement of index "
                     + confirmation.commit() + "; remove the member ('member remove "

@@ -4,6 +4,11 @@ import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
@@ -46,6 +51,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.auth.Authorization;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
@@ -55,6 +61,8 @@ import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.V2Backend;
 import dev.cetera.node.apply.SlowRequestLogger;
+import dev.cetera.node.autopilot.Autopilot;
+import dev.cetera.node.autopilot.Observer;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
 import dev.cetera.version.Feature;
@@ -82,7 +90,8 @@ public final class LocalNode implements Node {
             MaintenanceRequests maintenance,
             AuthRequests accounts,
             Authenticator authentication,
-            V2Backend v2) {}
+            V2Backend v2,
+            @Nullable Autopilot autopilot) {}
 
     private final Engine engine;
     private final Handlers handlers;
@@ -126,7 +135,10 @@ public final class LocalNode implements Node {
                 new MaintenanceRequests(engine, requests, keyHashes, maintenance),
                 new AuthRequests(engine, requests, passwords),
                 new Authenticator(engine, passwords),
-                new V2Requests(engine, passwords));
+                new V2Requests(engine, passwords),
+                engine.config().settings().get(MemberSetting.AUTOPILOT)
+                        ? new Autopilot(engine, passwords, maintenance, keyHashes)
+                        : null);
         this.authorizer = new Authorizer(engine.machine(), new Caller.Member());
         this.anonymousNode = new LocalNode(engine, handlers);
     }
@@ -379,6 +391,31 @@ public final class LocalNode implements Node {
         }
     }
 
+    /// Returns the member's autopilot, which its owner must tick, or null without `--autopilot`.
+    public @Nullable Autopilot autopilot() {
+        return handlers.autopilot();
+    }
+
+    private Observer observer() {
+        var autopilot = autopilot();
+        return autopilot == null ? new Observer(engine, () -> "") : autopilot.observer();
+    }
+
+    @Override
+    public MemberReport report() {
+        return observer().report();
+    }
+
+    @Override
+    public void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback) {
+        var autopilot = autopilot();
+        if (autopilot == null) {
+            callback.refused(Refusal.NOT_CAPABLE);
+        } else {
+            autopilot.join(request, certified, callback);
+        }
+    }
+
     // Cluster and maintenance
 
     @Override
@@ -466,6 +503,14 @@ public final class LocalNode implements Node {
     @Override
     public void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
         handlers.releases().change(authorizer, request, callback);
+    }
+
+    @Override
+    public void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback) {
+        ifMayInspect(callback, () -> {
+            var autopilot = autopilot();
+            var _ = (autopilot == null ? observer().status() : autopilot.status()).thenAccept(callback::done);
+        });
     }
 
     private void transfer(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {

@@ -44,6 +44,9 @@ public final class MemberRuntime implements AutoCloseable {
     /// The pause between two compaction steps, which leaves disk time for other I/O.
     private static final long COMPACTION_PAUSE_MILLIS = 10;
 
+    /// How long clients of a new member wait for its promotion, because a learner refuses nearly all calls.
+    private static final long PROMOTION_MILLIS = 5_000;
+
     private static final Log LOG = Log.of("etcdserver");
 
     private final Engine engine;
@@ -121,6 +124,10 @@ public final class MemberRuntime implements AutoCloseable {
         scheduler.every(engine::purge, PURGE_MILLIS);
         scheduler.every(membershipCheck::round, MembershipCheck.ROUND_MILLIS);
         var _ = published.thenRun(membershipCheck::confirm);
+        var autopilot = localNode.autopilot();
+        if (autopilot != null) {
+            scheduler.every(autopilot::tick, config.tickMillis());
+        }
         long checkNanos = config.clustering().checkIntervalNanos();
         if (checkNanos > 0) {
             LOG.info("enabled corruption checking with " + GoDuration.text(checkNanos) + " interval");
@@ -164,7 +171,11 @@ public final class MemberRuntime implements AutoCloseable {
 
     /// Completes when the member's name and URLs are published through raft. It may then serve clients.
     public CompletableFuture<Void> published() {
-        return published.copy();
+        var autopilot = localNode.autopilot();
+        return autopilot == null
+                ? published.copy()
+                : published.thenCompose(
+                        _ -> autopilot.promoted().completeOnTimeout(null, PROMOTION_MILLIS, TimeUnit.MILLISECONDS));
     }
 
     /// Completes if the member is found to differ from the majority of its cluster.

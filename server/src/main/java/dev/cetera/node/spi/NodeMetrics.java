@@ -72,6 +72,8 @@ public interface NodeMetrics {
     /// Records that a promotion failed while this member was the leader.
     default void learnerPromotionFailed(String reason) {}
 
+    default void autopilotActed(AutopilotAction action) {}
+
     default void leaseExpired() {}
 
     /// Records that the leader sent a heartbeat late.

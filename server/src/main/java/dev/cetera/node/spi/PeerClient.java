@@ -1,6 +1,9 @@
 package dev.cetera.node.spi;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
@@ -138,6 +141,21 @@ public interface PeerClient {
     /// Fetches a member's applied index and revisions. etcd does not report the three values atomically.
     default CompletableFuture<Progress> progress(Member member) {
         return CompletableFuture.failedFuture(new PeerException("this client cannot fetch a member's progress"));
+    }
+
+    /// Fetches the report of whatever listens at a peer URL. That of etcd has only the state `RUNNING`.
+    default CompletableFuture<MemberReport> report(String peerUrl) {
+        return CompletableFuture.failedFuture(new PeerException("this client cannot fetch a report"));
+    }
+
+    /// Fetches a member's report. That of etcd has its ID, and the figures of its metrics if they can be read.
+    default CompletableFuture<MemberReport> report(Member member) {
+        return report(member.peerUrls().getFirst());
+    }
+
+    /// See [dev.cetera.node.PeerRequestHandler#join].
+    default CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
+        return CompletableFuture.failedFuture(new PeerException("this client cannot send a join request"));
     }
 
     /// A client for a member without peers.

@@ -6,6 +6,9 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
@@ -57,6 +60,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private final PeerHttpClient http;
     private final HashKvClient hashes;
     private final ProgressClient progress;
+    private final AutopilotClient autopilot;
     private final long requestNanos;
     private final LongSupplier clusterId;
 
@@ -72,7 +76,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// Creates a client with a custom resolver.
     ///
     /// @param addressResolver resolves the host names of peers
-    HttpPeerClient(
+    public HttpPeerClient(
             EventLoops eventLoops,
             ClientTls tls,
             long electionMillis,
@@ -88,6 +92,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                 clientTls -> new PeerHttpClient(
                         eventLoops, clientTls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver),
                 requestNanos);
+        this.autopilot = new AutopilotClient(http, progress);
         this.clusterId = clusterId;
     }
 
@@ -291,6 +296,21 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public CompletableFuture<Progress> progress(Member member) {
         return progress.fetch(member);
+    }
+
+    @Override
+    public CompletableFuture<MemberReport> report(String peerUrl) {
+        return autopilot.report(peerUrl);
+    }
+
+    @Override
+    public CompletableFuture<MemberReport> report(Member member) {
+        return autopilot.report(member);
+    }
+
+    @Override
+    public CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
+        return autopilot.join(peerUrl, request);
     }
 
     // Request helpers

@@ -61,6 +61,25 @@ final class ProgressClient implements AutoCloseable {
                         : CompletableFuture.completedFuture(ofCetera(member, json(response))));
     }
 
+    /// Fetches the metrics of a member's client port.
+    CompletableFuture<MemberMetrics> metrics(Member member) {
+        return HttpPeerClient.from(
+                member.clientUrls(),
+                0,
+                url -> {
+                    try {
+                        return clientPort().ask(call(HttpMethod.GET, url, "/metrics", "")).thenApply(response -> {
+                            var metrics = MemberMetrics.parse(body(response), "etcd_");
+                            requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
+                            return metrics;
+                        });
+                    } catch (Exception failed) {
+                        return CompletableFuture.failedFuture(failed);
+                    }
+                },
+                new PeerException("it has no client URL"));
+    }
+
     private static Progress ofCetera(Member member, JsonObject body) {
         requireId(member, List.of(body.get("id").getAsString()));
         return new Progress(

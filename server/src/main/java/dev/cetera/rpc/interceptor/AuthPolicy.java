@@ -57,6 +57,7 @@ enum AuthPolicy {
             entry("Maintenance/MoveLeader", WHEN_ON),
             entry("Maintenance/Downgrade", WHEN_ON),
             entry("ceterapb.Release/Change", WHEN_ON),
+            entry("ceterapb.ClusterStatus/Get", OPEN_AT_FIRST),
             entry("Auth/AuthEnable", ALWAYS),
             entry("Auth/AuthDisable", ALWAYS),
             entry("Auth/AuthStatus", ALWAYS),

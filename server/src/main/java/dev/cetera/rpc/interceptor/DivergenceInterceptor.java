@@ -1,6 +1,7 @@
 package dev.cetera.rpc.interceptor;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.node.Node;
 import io.grpc.Metadata;
@@ -12,6 +13,7 @@ import java.util.Set;
 /// Rejects all calls to a member that has diverged, except those needed to diagnose it. Stateless and thread-safe.
 public final class DivergenceInterceptor implements ServerInterceptor {
     private static final Set<String> SERVED = Set.of(
+            ClusterStatusGrpc.getGetMethod().getFullMethodName(),
             MaintenanceGrpc.getStatusMethod().getFullMethodName(),
             MaintenanceGrpc.getHashKVMethod().getFullMethodName());
 

@@ -1,6 +1,7 @@
 package dev.cetera.rpc.interceptor;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.node.Node;
@@ -12,10 +13,11 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.util.Set;
 
-/// Rejects the calls that a learner does not serve: all except Status, Snapshot and serializable Range. The KV service
-/// rejects linearizable ranges itself, because that needs the request. Thread-safe: stateless.
+/// Rejects the calls that a learner does not serve: all except Status, the cluster status, Snapshot and serializable
+/// Range. The KV service rejects linearizable ranges itself, because that needs the request. Thread-safe: stateless.
 public final class LearnerInterceptor implements ServerInterceptor {
     private static final Set<String> SERVED = Set.of(
+            ClusterStatusGrpc.getGetMethod().getFullMethodName(),
             KVGrpc.getRangeMethod().getFullMethodName(),
             MaintenanceGrpc.getStatusMethod().getFullMethodName(),
             MaintenanceGrpc.getSnapshotMethod().getFullMethodName());

@@ -1,6 +1,8 @@
 package dev.cetera.rpc.service;
 
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ReleaseGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.metrics.Metrics;
@@ -91,6 +93,9 @@ public final class Services extends HandlerRegistry {
                 new AuthService(node, limits).definition(),
                 new ServiceBuilder(ReleaseGrpc.getServiceDescriptor(), limit, node)
                         .unary(ReleaseGrpc.getChangeMethod(), ChangeReleaseRequest.parser(), Node::changeRelease)
+                        .build(),
+                new ServiceBuilder(ClusterStatusGrpc.getServiceDescriptor(), limit, node)
+                        .unary(ClusterStatusGrpc.getGetMethod(), ClusterStatusRequest.parser(), Node::clusterStatus)
                         .build(),
                 health.definition());
         services = Stream.concat(own, others.stream())

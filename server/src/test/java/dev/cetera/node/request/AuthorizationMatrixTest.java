@@ -8,6 +8,8 @@ import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ReleaseGrpc;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -349,6 +351,7 @@ class AuthorizationMatrixTest {
 
     private static void maintenance(List<Row> rows) {
         rows.add(new Row("Maintenance/Status", "", StatusRequest.getDefaultInstance(), ANYBODY));
+        rows.add(new Row("ceterapb.ClusterStatus/Get", "", ClusterStatusRequest.getDefaultInstance(), ANYBODY));
         rows.add(new Row("Maintenance/Downgrade", "", DowngradeRequest.getDefaultInstance(), ROOT));
         rows.add(new Row(
                 "ceterapb.Release/Change",
@@ -448,6 +451,7 @@ class AuthorizationMatrixTest {
                         ClusterGrpc.getServiceDescriptor(),
                         MaintenanceGrpc.getServiceDescriptor(),
                         ReleaseGrpc.getServiceDescriptor(),
+                        ClusterStatusGrpc.getServiceDescriptor(),
                         AuthGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .forEach(method -> served.add(method.getFullMethodName().replace("etcdserverpb.", "")));

@@ -1,0 +1,174 @@
+package dev.cetera.embed;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.config.Clustering;
+import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Response;
+import dev.cetera.listener.HttpListener;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.node.join.Damage;
+import dev.cetera.node.join.Joiner;
+import dev.cetera.node.spi.AutopilotAction;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.peer.api.AutopilotEndpoints;
+import dev.cetera.peer.client.AddressResolver;
+import dev.cetera.peer.client.HttpPeerClient;
+import dev.cetera.tls.ClientTls;
+import dev.cetera.wal.WalOptions;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
+
+/// Runs a [Joiner] before a member with `--autopilot` starts, and again if the start finds damage. Meanwhile it serves
+/// the member's report on the peer URLs, and the probes on the metrics URLs. Stateless.
+final class JoinStep {
+    private static final long PAUSE_MILLIS = 200;
+    private static final Log LOG = Log.of("autopilot");
+    private static final Response NOT_JOINED = Response.error(503, "the member has not joined its cluster yet");
+
+    /// Starts the member from its directory.
+    @FunctionalInterface
+    interface Starter {
+        Cetera start() throws IOException;
+    }
+
+    private JoinStep() {}
+
+    /// Blocks until the member has joined a cluster, and starts it.
+    ///
+    /// @param cancelled polled while it waits; the start then fails, as it does after an interrupt
+    static Cetera start(Config config, BooleanSupplier cancelled, Starter starter) throws IOException {
+        var actions = new ConcurrentLinkedQueue<AutopilotAction>();
+        var metrics = new NodeMetrics() {
+            @Override
+            public void autopilotActed(AutopilotAction action) {
+                actions.add(action);
+            }
+        };
+        var environment =
+                new Joiner.Environment(Disk.real(), WalOptions.DEFAULTS, TimeSource.system(), new SecureRandom(), metrics);
+        var member = DiskMember.memberConfig(config);
+        var damage = "";
+        while (true) {
+            var joiner = Joiner.open(member, environment, damage);
+            if (joiner != null) {
+                run(joiner, config, cancelled);
+            }
+            try {
+                var cetera = starter.start();
+                actions.forEach(action -> cetera.metrics().cluster.autopilotActed(action.label()));
+                return cetera;
+            } catch (IOException | UncheckedIOException failed) {
+                if (joiner != null || !damage.isEmpty() || !isRepairable(config, failed)) {
+                    throw failed;
+                }
+                damage = String.valueOf(failed.getMessage());
+            }
+        }
+    }
+
+    /// Returns whether autopilot repairs a failure at the member's next start.
+    static boolean isRepairable(Config config, Throwable failure) {
+        return config.settings().get(MemberSetting.AUTOPILOT)
+                && config.clustering().restart() == Clustering.Restart.AS_MEMBER
+                && Damage.causes(failure, DiskMember.memberConfig(config));
+    }
+
+    /// Records the failure of a running member if its next start can repair it.
+    static void recordFailure(Config config, Throwable failure, List<Member> members) {
+        try {
+            if (isRepairable(config, failure)) {
+                Damage.record(Disk.real(), DiskMember.memberConfig(config), String.valueOf(failure.getMessage()), members);
+            }
+        } catch (IOException failed) {
+            LOG.error("cannot record the damage for the next start (" + IoErrors.of(failed) + ")");
+        }
+    }
+
+    private static void run(Joiner joiner, Config config, BooleanSupplier cancelled) throws IOException {
+        // A new voter that cannot start may cost the quorum.
+        DiscoveryStep.checkCanStart(config);
+        var ports = new ArrayList<HttpListener>();
+        var eventLoops = EventLoops.best();
+        try {
+            var listeners = new Listeners(config, eventLoops, () -> true);
+            var dialing = listeners.dialing();
+            var _ = listeners.clients();
+            for (var address : listeners.peers()) {
+                ports.add(HttpListener.bind(eventLoops, address, ConnectionTimeouts.DEFAULT));
+                ports.getLast().serve(peerRoutes(joiner));
+            }
+            for (var url : config.addresses().listenMetrics()) {
+                ports.add(HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT));
+                ports.getLast().serve(probeRoutes());
+            }
+            for (int round = 0; !attempt(joiner, config, eventLoops, dialing, round); round++) {
+                if (cancelled.getAsBoolean()) {
+                    throw new InterruptedIOException("stopped while waiting to join a cluster");
+                }
+                Thread.sleep(PAUSE_MILLIS);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting to join a cluster");
+        } finally {
+            ports.forEach(HttpListener::close);
+            eventLoops.close();
+        }
+    }
+
+    /// Each round has new connections and begins at another address of each name, so that all of them are reached.
+    private static boolean attempt(Joiner joiner, Config config, EventLoops eventLoops, ClientTls tls, int round)
+            throws IOException {
+        AddressResolver rotating = name -> {
+            var addresses = InetAddress.getAllByName(name);
+            Arrays.sort(addresses, Comparator.comparing(InetAddress::getHostAddress));
+            Collections.rotate(Arrays.asList(addresses), round);
+            return addresses;
+        };
+        try (var client = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), () -> 0, rotating)) {
+            return joiner.attempt(client, task -> Thread.ofVirtual().name("join").start(task)).join();
+        } catch (CompletionException failed) {
+            if (failed.getCause() instanceof IOException known) {
+                throw known;
+            }
+            throw failed;
+        }
+    }
+
+    private static HttpRouter peerRoutes(Joiner joiner) {
+        HttpRouter.Handler others = (request, reply) -> {
+            // Every raft request names the peer URLs of its sender.
+            var sender = request.headers().get("X-PeerURLs");
+            if (sender != null) {
+                joiner.learn(List.of(sender.split(",", -1)));
+            }
+            reply.accept(NOT_JOINED);
+        };
+        return new HttpRouter(Map.of(AutopilotEndpoints.REPORT, AutopilotEndpoints.report(joiner::report), "/", others));
+    }
+
+    private static HttpRouter probeRoutes() {
+        return new HttpRouter(Map.of(
+                "/livez", (_, reply) -> reply.accept(Response.text(200, "ok\n")),
+                "/", (_, reply) -> reply.accept(NOT_JOINED)));
+    }
+}

@@ -1,0 +1,213 @@
+package dev.cetera.node.autopilot;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.Members;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.StartException;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.spi.AutopilotAction;
+import dev.cetera.raft.ConfChange;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongFunction;
+
+/// Runs a member's autopilot: observes the cluster while there may be work, and carries out one step at a time. A
+/// healthy cluster without candidates is not queried.
+///
+/// Thread-safe: an atomic admits one round at a time.
+public final class Autopilot {
+    private static final long MIN_PAUSE_NANOS = 100_000_000L;
+    private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
+
+    /// How many election timeouts may pass without a quorum before the log explains it. Starts take less.
+    private static final int QUIET_ELECTIONS = 5;
+
+    private static final Log LOG = Log.of("autopilot");
+
+    private final Engine engine;
+    private final Observer observer;
+    private final JoinRequests joinRequests;
+    private final QuotaTask quota;
+    private final HashCheck hashCheck;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private final CompletableFuture<Void> promoted = new CompletableFuture<>();
+
+    private volatile Plan lastPlan = Plan.NONE;
+    private volatile List<String> loggedWaits = List.of();
+    private volatile long pauseNanos = MIN_PAUSE_NANOS;
+    private volatile long nextRoundNanos;
+
+    /// When a round last found a quorum, or a tick found a leader and no work.
+    private volatile long quorumSeenNanos;
+
+    /// Creates the autopilot of a member.
+    ///
+    /// @param passwords checks passwords
+    /// @param maintenance runs a defragmentation
+    /// @param keyHashes computes hashes of all keys
+    public Autopilot(
+            Engine engine, BlockingExecutor passwords, BlockingExecutor maintenance, BlockingExecutor keyHashes) {
+        this.engine = engine;
+        this.quota = new QuotaTask(engine, maintenance);
+        this.observer = new Observer(engine, quota::activity);
+        this.joinRequests = new JoinRequests(engine, passwords);
+        this.hashCheck = new HashCheck(engine, keyHashes);
+        this.nextRoundNanos = engine.time().nanos();
+        this.quorumSeenNanos = nextRoundNanos;
+    }
+
+    public Observer observer() {
+        return observer;
+    }
+
+    /// Returns the cluster status, including the candidates.
+    public CompletableFuture<ClusterStatusResponse> status() {
+        return observer.observe(joinRequests.candidates()).thenApply(StatusResponses::of);
+    }
+
+    /// Returns a future that completes when this member is a voter.
+    public CompletableFuture<Void> promoted() {
+        checkPromoted();
+        return promoted.copy();
+    }
+
+    private void checkPromoted() {
+        var self = engine.membership().member(engine.memberId());
+        if (self != null && !self.learner()) {
+            promoted.complete(null);
+        }
+    }
+
+    /// See [dev.cetera.node.PeerRequestHandler#join].
+    public void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback) {
+        if (engine.status().leader() == 0) {
+            var waits = lastPlan.waits();
+            callback.done(JoinResponse.newBuilder()
+                    .setReason(waits.isEmpty() ? "waiting for a leader" : waits.getFirst())
+                    .build());
+            return;
+        }
+        joinRequests.add(request, certified, Callback.onTheWayTo(callback, refusal -> {
+            var response = lastPlan.responses().get(request.getID());
+            if (!refusal.isEmpty()) {
+                LOG.warning("refused the join request of " + Log.shown(request.getName()) + ": " + refusal);
+                response = JoinResponse.newBuilder().setRefused(true).setReason(refusal).build();
+            } else if (response == null) {
+                nextRoundNanos = engine.time().nanos();
+                response = JoinResponse.getDefaultInstance();
+            }
+            callback.done(response);
+        }));
+    }
+
+    /// Starts the work that is due. Called on every tick, from one thread.
+    public void tick() {
+        long now = engine.time().nanos();
+        checkPromoted();
+        if (engine.status().leader() != 0) {
+            quota.tick();
+            hashCheck.tick(now);
+        }
+        if (now - nextRoundNanos < 0 || !running.compareAndSet(false, true)) {
+            return;
+        }
+        var candidates = joinRequests.candidates();
+        if (candidates.isEmpty() && !mayHaveWork()) {
+            quorumSeenNanos = now;
+            lastPlan = Plan.NONE;
+            loggedWaits = List.of();
+            pauseNanos = MIN_PAUSE_NANOS;
+            running.set(false);
+            return;
+        }
+        var _ = observer.observe(candidates).thenCompose(this::act).whenComplete((_, failed) -> {
+            if (failed != null) {
+                LOG.warning("an autopilot step failed and will be planned again: "
+                        + CompletableFutures.cause(failed).getMessage());
+            }
+            nextRoundNanos = engine.time().nanos() + pauseNanos;
+            running.set(false);
+        });
+    }
+
+    private boolean mayHaveWork() {
+        return engine.status().leader() == 0
+                || engine.divergence() != null
+                || !engine.machine().alarms().list().isEmpty()
+                || engine.membership().members().stream().anyMatch(Member::learner);
+    }
+
+    private CompletableFuture<?> act(Observation cluster) {
+        long now = engine.time().nanos();
+        if (cluster.hasQuorum()) {
+            quorumSeenNanos = now;
+        }
+        boolean quiet = !cluster.hasQuorum()
+                && now - quorumSeenNanos < QUIET_ELECTIONS * engine.config().electionNanos();
+        var plan = quiet ? Plan.NONE : Planner.plan(cluster);
+        pauseNanos = plan.equals(lastPlan) ? Math.min(pauseNanos * 3 / 2, MAX_PAUSE_NANOS) : MIN_PAUSE_NANOS;
+        lastPlan = plan;
+        boolean coordinates = cluster.coordinator() == cluster.self();
+        if (coordinates || !cluster.hasQuorum() || engine.divergence() != null) {
+            plan.waits().stream()
+                    .filter(wait -> !loggedWaits.contains(wait))
+                    .forEach(wait -> LOG.warning("autopilot is " + wait));
+            loggedWaits = plan.waits();
+        }
+        var step = plan.step();
+        return step != null && (coordinates || step instanceof Plan.StopForRepair)
+                ? execute(step)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private CompletableFuture<?> execute(Plan.Step step) {
+        return switch (step) {
+            case Plan.Remove(long member, var text) ->
+                reconfigure(AutopilotAction.REMOVE, text, request -> Members.remove(request, member));
+            case Plan.Add(var member, var text) ->
+                reconfigure(AutopilotAction.ADD, text, request -> Members.add(request, member));
+            case Plan.Promote(long learner, var text) ->
+                reconfigure(AutopilotAction.PROMOTE, text, request -> Members.promote(request, learner));
+            case Plan.Disarm(var alarm, var text) -> disarm(alarm, text);
+            case Plan.StopForRepair(var text) -> {
+                AutopilotAction.STOP_FOR_REPAIR.record(engine.meters(), text);
+                engine.fail(StartException.damaged("this member has diverged: " + engine.divergence()));
+                yield CompletableFuture.completedFuture(null);
+            }
+        };
+    }
+
+    private CompletableFuture<?> reconfigure(AutopilotAction action, String text, LongFunction<ConfChange> change) {
+        action.record(engine.meters(), text);
+        return CompletableFutures.<ConfChangeResult>of(callback -> engine.proposer().reconfigure(change, callback))
+                .thenAccept(result -> {
+                    if (result instanceof ConfChangeResult.Refused(var why)) {
+                        LOG.warning("the cluster rejected the step of autopilot: " + why);
+                    }
+                });
+    }
+
+    private CompletableFuture<?> disarm(AlarmMember alarm, String text) {
+        AutopilotAction.DISARM.record(engine.meters(), text);
+        var request = InternalRaftRequest.newBuilder()
+                .setAlarm(AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                        .setMemberID(alarm.getMemberID())
+                        .setAlarm(alarm.getAlarm()));
+        return CompletableFutures.<Outcome<? extends Message>>of(
+                callback -> engine.proposer().propose(request, callback));
+    }
+}

@@ -1,0 +1,35 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.logs.Log;
+import java.util.Collections;
+import java.util.List;
+
+/// A process that has asked to join. Immutable.
+///
+/// @param confirmed whether it has just responded with this ID at its first peer URL
+/// @param patient whether it has waited long enough for a restarting member of the same name to reappear
+record Candidate(long id, String name, List<String> peerUrls, boolean confirmed, boolean patient) {
+    Candidate {
+        peerUrls = List.copyOf(peerUrls);
+    }
+
+    Candidate withConfirmed(boolean responded) {
+        return new Candidate(id, name, peerUrls, responded, patient);
+    }
+
+    /// Returns whether it has the name or a peer URL of a member.
+    boolean replaces(Member member) {
+        return (member.started() && member.name().equals(name)) || !Collections.disjoint(member.peerUrls(), peerUrls);
+    }
+
+    /// Returns whether it has proved that a member no longer listens at one of that member's URLs.
+    boolean occupiesUrlOf(Member member) {
+        return confirmed && member.peerUrls().contains(peerUrls.getFirst());
+    }
+
+    @Override
+    public String toString() {
+        return Log.shown(name) + " at " + Log.shown(peerUrls.getFirst());
+    }
+}

@@ -1,0 +1,136 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.engine.Engine;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/// Compares the hash of this member's keys with those of the other voters: soon after the start, then hourly, and at
+/// once when a CORRUPT alarm is raised. If a majority agrees on another hash twice in a row, this member has diverged.
+/// It raises no alarm, because that would stop the writes of all members.
+///
+/// Confined to the thread that ticks, except for the completion of a round, which ends by clearing `running`.
+final class HashCheck {
+    private static final long FIRST_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long INTERVAL_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /// The age of the revision that is hashed, so that the other members have applied it.
+    private static final long REVISION_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
+    private static final Log LOG = Log.of("autopilot");
+
+    /// The result of one comparison.
+    enum Verdict {
+        AGREES,
+        MINORITY,
+        /// No hash has a majority, for example because members are down or a compaction has intervened.
+        INCONCLUSIVE
+    }
+
+    private final Engine engine;
+    private final BlockingExecutor keyHashes;
+
+    private volatile boolean running;
+    private long nextNanos;
+    private long retryNanos = FIRST_DELAY_NANOS;
+    private long revision;
+    private boolean suspected;
+    private boolean alarmSeen;
+
+    HashCheck(Engine engine, BlockingExecutor keyHashes) {
+        this.engine = engine;
+        this.keyHashes = keyHashes;
+        this.nextNanos = engine.time().nanos() + FIRST_DELAY_NANOS;
+    }
+
+    void tick(long now) {
+        if (running || engine.divergence() != null) {
+            return;
+        }
+        boolean alarm = engine.machine().alarms().raised(AlarmType.CORRUPT);
+        if (alarm && !alarmSeen) {
+            nextNanos = now;
+        }
+        alarmSeen = alarm;
+        if (now - nextNanos < 0) {
+            return;
+        }
+        if (revision == 0) {
+            revision = engine.machine().store().view().revision();
+            nextNanos = now + REVISION_AGE_NANOS;
+            return;
+        }
+        running = true;
+        var _ = compare(revision).whenComplete((verdict, failed) -> {
+            conclude(failed == null ? verdict : Verdict.INCONCLUSIVE);
+            running = false;
+        });
+    }
+
+    private CompletableFuture<Verdict> compare(long at) {
+        var voters = engine.membership().members().stream()
+                .filter(member -> !member.learner())
+                .toList();
+        var peers = voters.stream()
+                .filter(member -> member.id() != engine.memberId()
+                        && engine.link().activeSince(member.id()).isPresent())
+                .toList();
+        if (peers.size() < Observation.quorum(voters.size())) {
+            return CompletableFuture.completedFuture(Verdict.INCONCLUSIVE);
+        }
+        return ownHash(at)
+                .thenCompose(own -> CompletableFutures.all(peers.stream()
+                                .map(peer -> engine.peers()
+                                        .hashKv(peer, at)
+                                        .handle((hash, _) -> Optional.ofNullable(hash)))
+                                .toList())
+                        .thenApply(responses -> verdict(
+                                own, responses.stream().flatMap(Optional::stream).toList(), voters.size())));
+    }
+
+    private CompletableFuture<KvHash> ownHash(long at) {
+        return CompletableFutures.of(callback -> keyHashes.later(callback, () -> {
+            switch (engine.machine().hashKv(at, engine.usableVersion())) {
+                case Outcome.Done<KvHash>(var hash) -> callback.done(hash);
+                case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
+            }
+        }));
+    }
+
+    static Verdict verdict(KvHash own, List<HashKVResponse> peers, int voters) {
+        var counts = peers.stream()
+                .filter(peer -> !own.ambiguous() && peer.getCompactRevision() == own.compactRevision())
+                .collect(Collectors.groupingBy(HashKVResponse::getHash, Collectors.counting()));
+        int quorum = Observation.quorum(voters);
+        if (counts.getOrDefault(own.hash(), 0L) + 1 >= quorum) {
+            return Verdict.AGREES;
+        }
+        return counts.values().stream().anyMatch(count -> count >= quorum) ? Verdict.MINORITY : Verdict.INCONCLUSIVE;
+    }
+
+    private void conclude(Verdict verdict) {
+        long pause = switch (verdict) {
+            case AGREES -> INTERVAL_NANOS;
+            case MINORITY -> 0;
+            case INCONCLUSIVE -> retryNanos;
+        };
+        nextNanos = engine.time().nanos() + pause;
+        retryNanos = verdict == Verdict.INCONCLUSIVE ? Math.min(2 * retryNanos, INTERVAL_NANOS) : FIRST_DELAY_NANOS;
+        if (verdict == Verdict.MINORITY && suspected) {
+            var difference = "the hash of its keys at revision " + revision + " differs from that of the majority";
+            LOG.error("this member has diverged and stops serving clients: " + difference);
+            engine.declareDiverged(difference);
+        }
+        suspected = verdict == Verdict.MINORITY || (suspected && verdict == Verdict.INCONCLUSIVE);
+        revision = 0;
+    }
+}

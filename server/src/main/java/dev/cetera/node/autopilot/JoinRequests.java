@@ -1,0 +1,123 @@
+package dev.cetera.node.autopilot;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.auth.AuthInfo;
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.PeerUrls;
+import dev.cetera.logs.Log;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Validates and authorizes join requests, and keeps those that are still being repeated. Thread-safe.
+final class JoinRequests {
+    private static final int MAX_CANDIDATES = 32;
+    private static final int MAX_REQUEST_BYTES = 8 << 10;
+
+    /// How long a request stays valid without being repeated, in election timeouts.
+    private static final int EXPIRY_ELECTIONS = 5;
+
+    /// See [Candidate#patient].
+    private static final int PATIENCE_ELECTIONS = 10;
+
+    private record Pending(String name, List<String> peerUrls, long firstNanos, long lastNanos) {}
+
+    private final Engine engine;
+    private final BlockingExecutor passwords;
+
+    @GuardedBy("this")
+    private final Map<Long, Pending> pending = new LinkedHashMap<>();
+
+    JoinRequests(Engine engine, BlockingExecutor passwords) {
+        this.engine = engine;
+        this.passwords = passwords;
+    }
+
+    /// Records a valid and authorized request.
+    ///
+    /// @param certified whether the peer port has verified the caller's certificate
+    /// @param callback receives the reason for a permanent refusal, or an empty string
+    void add(JoinRequest request, boolean certified, Callback<String> callback) {
+        if (request.getID() == 0 || request.getSerializedSize() > MAX_REQUEST_BYTES) {
+            callback.done("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes");
+            return;
+        }
+        List<String> urls;
+        try {
+            urls = PeerUrls.parse(request.getPeerURLsList());
+        } catch (BadClusterException bad) {
+            callback.done("invalid peer URLs: " + Log.shown(String.valueOf(bad.getMessage())));
+            return;
+        }
+        Runnable accept = () -> {
+            if (put(request, urls)) {
+                callback.done("");
+            } else {
+                callback.refused(Refusal.TOO_MANY_REQUESTS);
+            }
+        };
+        if (certified) {
+            accept.run();
+        } else {
+            // A member that lags may not know that authentication has been enabled.
+            engine.linearize(Callback.onTheWayTo(callback, _ -> authorize(request, callback, accept)));
+        }
+    }
+
+    private void authorize(JoinRequest request, Callback<String> callback, Runnable accept) {
+        var auth = engine.machine().accounts().now();
+        if (!auth.enabled()) {
+            accept.run();
+        } else if (request.getUser().isEmpty()) {
+            callback.done("authentication is enabled and the peer port does not verify certificates; set --join-user"
+                    + " and --join-password to a user with the role root");
+        } else {
+            passwords.later(callback, () -> {
+                var hash = auth.passwordHash(request.getUser());
+                if (hash != null
+                        && engine.hashing().matches(hash, request.getPassword())
+                        && auth.isRoot(new AuthInfo(request.getUser(), auth.revision())) == null) {
+                    accept.run();
+                } else {
+                    callback.done("--join-user and --join-password are not those of a user with the role root");
+                }
+            });
+        }
+    }
+
+    private synchronized boolean put(JoinRequest request, List<String> urls) {
+        long now = engine.time().nanos();
+        var earlier = pending.get(request.getID());
+        if (earlier == null && pending.size() >= MAX_CANDIDATES) {
+            return false;
+        }
+        boolean same = earlier != null && earlier.name().equals(request.getName()) && earlier.peerUrls().equals(urls);
+        pending.put(
+                request.getID(),
+                new Pending(request.getName(), urls, earlier != null && same ? earlier.firstNanos() : now, now));
+        return true;
+    }
+
+    /// Returns the candidates that still wait, unconfirmed, in the order of their first requests.
+    synchronized List<Candidate> candidates() {
+        long now = engine.time().nanos();
+        long election = engine.config().electionNanos();
+        pending.entrySet()
+                .removeIf(entry -> now - entry.getValue().lastNanos() > EXPIRY_ELECTIONS * election
+                        || engine.membership().member(entry.getKey()) != null);
+        var candidates = new ArrayList<Candidate>();
+        pending.forEach((id, request) -> candidates.add(new Candidate(
+                id,
+                request.name(),
+                request.peerUrls(),
+                false,
+                now - request.firstNanos() >= PATIENCE_ELECTIONS * election)));
+        return candidates;
+    }
+}

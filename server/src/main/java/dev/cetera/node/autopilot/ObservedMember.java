@@ -1,0 +1,58 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.api.ceterapb.MemberStatus;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.logs.Log;
+import org.jspecify.annotations.Nullable;
+
+/// A member as one round of queries has found it. Immutable.
+///
+/// @param report null if it did not respond under its ID
+/// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
+record ObservedMember(Member member, @Nullable MemberReport report, long lag) {
+    /// The lag above which a member does not count as healthy. It exceeds what a busy member applies per round trip.
+    private static final long MAX_LAG = 20_000;
+
+    long id() {
+        return member.id();
+    }
+
+    boolean isVoter() {
+        return !member.learner();
+    }
+
+    boolean hasAutopilot() {
+        return report != null && report.getAutopilot();
+    }
+
+    /// Returns whether it has ever caught up with the cluster. The name does not show that for an initial member.
+    boolean hasPublished() {
+        return !member.clientUrls().isEmpty();
+    }
+
+    MemberStatus.Health health() {
+        if (report == null) {
+            return MemberStatus.Health.UNREACHABLE;
+        }
+        if (report.getDiverged()) {
+            return MemberStatus.Health.DIVERGED;
+        }
+        if (!hasPublished()) {
+            return MemberStatus.Health.STARTING;
+        }
+        return lag > MAX_LAG ? MemberStatus.Health.LAGGING : MemberStatus.Health.HEALTHY;
+    }
+
+    boolean isHealthy() {
+        return health() == MemberStatus.Health.HEALTHY;
+    }
+
+    /// Returns its ID, with its name or else its peer URLs.
+    @Override
+    public String toString() {
+        return MemberId.text(id()) + " ("
+                + Log.shown(member.started() ? member.name() : String.join(",", member.peerUrls())) + ")";
+    }
+}

@@ -1,0 +1,105 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.Member;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.version.Feature;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Reports this member's state to its peers, and collects theirs. It also works without `--autopilot`, for the cluster
+/// status. Thread-safe: stateless.
+public final class Observer {
+    private final Engine engine;
+    private final Supplier<String> activity;
+
+    /// Creates an observer.
+    ///
+    /// @param activity supplies [MemberReport#getActivity]
+    public Observer(Engine engine, Supplier<String> activity) {
+        this.engine = engine;
+        this.activity = activity;
+    }
+
+    public MemberReport report() {
+        var config = engine.config();
+        var memory = engine.machine().memory();
+        return MemberReport.newBuilder()
+                .setState(MemberReport.State.RUNNING)
+                .setID(engine.memberId())
+                .setName(config.name())
+                .setAutopilot(config.settings().get(MemberSetting.AUTOPILOT))
+                .setLeader(engine.status().leader())
+                .setAppliedIndex(engine.appliedIndex())
+                .setDiverged(engine.divergence() != null)
+                .setBackendBytes(engine.machine().backend().size())
+                .setQuotaBytes(config.effectiveQuotaBytes())
+                .setOutOfMemory(memory.usedBytes() > memory.limitBytes())
+                .setActivity(activity.get())
+                .build();
+    }
+
+    /// Returns the cluster status of a member that has no candidates.
+    public CompletableFuture<ClusterStatusResponse> status() {
+        return observe(List.of()).thenApply(StatusResponses::of);
+    }
+
+    /// Queries the connected members and the candidates. The future never fails.
+    CompletableFuture<Observation> observe(List<Candidate> candidates) {
+        long commit = engine.status().commit();
+        var membership = engine.membership();
+        var members = membership.members().stream()
+                .map(member -> observe(member, commit))
+                .toList();
+        var confirmed = candidates.stream().map(this::confirm).toList();
+        return CompletableFutures.all(members)
+                .thenCombine(
+                        CompletableFutures.all(confirmed),
+                        (observed, waiting) -> new Observation(
+                                engine.memberId(),
+                                engine.status().leader(),
+                                observed,
+                                membership.removed(),
+                                learnerLimit(),
+                                waiting,
+                                engine.machine().alarms().list()));
+    }
+
+    private CompletableFuture<ObservedMember> observe(Member member, long commit) {
+        CompletableFuture<MemberReport> response;
+        if (member.id() == engine.memberId()) {
+            response = CompletableFuture.completedFuture(report());
+        } else if (engine.link().activeSince(member.id()).isPresent()) {
+            response = engine.peers().report(member);
+        } else {
+            return CompletableFuture.completedFuture(new ObservedMember(member, null, -1));
+        }
+        return response.handle((report, failed) -> {
+            if (failed != null || report.getState() != MemberReport.State.RUNNING || report.getID() != member.id()) {
+                return new ObservedMember(member, null, -1);
+            }
+            boolean known = report.getAppliedIndex() > 0 || !report.getName().isEmpty();
+            return new ObservedMember(member, report, known ? Math.max(0, commit - report.getAppliedIndex()) : -1);
+        });
+    }
+
+    private CompletableFuture<Candidate> confirm(Candidate candidate) {
+        return engine.peers()
+                .report(candidate.peerUrls().getFirst())
+                .handle((report, failed) -> candidate.withConfirmed(failed == null && report.getID() == candidate.id()));
+    }
+
+    private long learnerLimit() {
+        var version = engine.usableVersion();
+        if (!Feature.LEARNERS.in(version)) {
+            return 0;
+        }
+        return Feature.CONFIGURABLE_LEARNER_LIMIT.in(version)
+                ? Math.max(0, engine.config().settings().get(MemberSetting.MAX_LEARNERS))
+                : 1;
+    }
+}

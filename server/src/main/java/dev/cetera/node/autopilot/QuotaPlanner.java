@@ -1,0 +1,73 @@
+package dev.cetera.node.autopilot;
+
+import org.jspecify.annotations.Nullable;
+
+/// Decides how a member keeps its own backend below the quota. Stateless.
+final class QuotaPlanner {
+    /// The headroom that a small quota needs, because writes continue while a compaction runs.
+    private static final long MIN_HEADROOM_BYTES = 64L << 20;
+
+    /// The state of a backend in which no compaction is running.
+    ///
+    /// @param lowestBytesInUse the minimum of `bytesInUse` since the last compaction
+    /// @param compacted the revision of the last compaction, or 0
+    /// @param defragmented whether autopilot has defragmented it since the last compaction
+    record Usage(
+            long quotaBytes,
+            long fileBytes,
+            long bytesInUse,
+            long lowestBytesInUse,
+            long revision,
+            long compacted,
+            boolean defragmented,
+            boolean alarm,
+            boolean leads) {}
+
+    /// What to do about a backend.
+    sealed interface Step {}
+
+    record Compact(long revision) implements Step {}
+
+    record Defragment() implements Step {}
+
+    /// The live keys fill the quota, so only an operator can help.
+    record Full() implements Step {}
+
+    private QuotaPlanner() {}
+
+    /// Returns whether at least a twentieth of the quota is free. An unknown quota of 0 has no space.
+    static boolean hasSpace(long bytes, long quotaBytes) {
+        return bytes < quotaBytes - quotaBytes / 20;
+    }
+
+    /// Returns the next step, or null if none is needed.
+    static @Nullable Step plan(Usage usage) {
+        long quota = usage.quotaBytes();
+        boolean hasSpace = hasSpace(usage.fileBytes(), quota);
+        long history = usage.revision() - usage.compacted();
+        if (history > 0 && usage.bytesInUse() >= compactionThreshold(usage, usage.alarm() && !hasSpace)) {
+            return new Compact(usage.compacted() + (history + 1) / 2);
+        }
+        if (hasSpace) {
+            return null;
+        }
+        boolean mayShrink = usage.fileBytes() - usage.bytesInUse() >= quota / 20 || (usage.alarm() && history == 0);
+        if (mayShrink && !usage.defragmented()) {
+            return new Defragment();
+        }
+        return usage.alarm() ? new Full() : null;
+    }
+
+    /// Returns the bytes in use at which history is compacted.
+    ///
+    /// @param blocked whether writes are refused, in which case waiting for more of them is pointless
+    private static long compactionThreshold(Usage usage, boolean blocked) {
+        long quota = usage.quotaBytes();
+        long first = quota - Math.max(quota / 4, Math.min(quota / 2, MIN_HEADROOM_BYTES));
+        if (blocked) {
+            return first;
+        }
+        long threshold = Math.max(first, usage.lowestBytesInUse() + (quota - usage.lowestBytesInUse()) / 4);
+        return usage.leads() ? threshold : threshold + (quota - threshold) / 4;
+    }
+}

@@ -1,0 +1,165 @@
+package dev.cetera.node.autopilot;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.disk.DiskFullException;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.spi.AutopilotAction;
+import dev.cetera.raft.Role;
+import java.nio.channels.ClosedChannelException;
+import java.util.concurrent.CompletableFuture;
+
+/// Carries out the steps of [QuotaPlanner] for this member's backend, one at a time.
+///
+/// Confined to the thread that ticks, except for [#activity] and the completion of a step.
+final class QuotaTask {
+    private static final long RETRY_NANOS = 1_000_000_000L;
+
+    /// A defragmentation fails if the disk is full, and a second attempt fills it again.
+    private static final long DEFRAGMENTATION_RETRY_NANOS = 60_000_000_000L;
+
+    private static final String FULL = "waiting for keys to be deleted or for a larger --quota-backend-bytes, because"
+            + " the live keys fill the quota";
+
+    private static final Log LOG = Log.of("autopilot");
+
+    private final Engine engine;
+    private final BlockingExecutor maintenance;
+
+    private long compacted = -1;
+    private long lowestBytesInUse;
+
+    private volatile boolean defragmented;
+    private volatile boolean running;
+    private volatile long notBeforeNanos;
+    private volatile String activity = "";
+
+    QuotaTask(Engine engine, BlockingExecutor maintenance) {
+        this.engine = engine;
+        this.maintenance = maintenance;
+        this.notBeforeNanos = engine.time().nanos();
+    }
+
+    /// See [dev.cetera.api.ceterapb.MemberReport#getActivity].
+    String activity() {
+        return activity;
+    }
+
+    void tick() {
+        if (running
+                || engine.isCompacting()
+                || engine.machine().backend().isDefragmenting()
+                || engine.time().nanos() - notBeforeNanos < 0
+                || !isCurrent()) {
+            return;
+        }
+        var usage = usage();
+        switch (QuotaPlanner.plan(usage)) {
+            case null -> activity = "";
+            case QuotaPlanner.Compact(long revision) -> compact(revision, usage);
+            case QuotaPlanner.Defragment() -> defragment(usage);
+            case QuotaPlanner.Full() -> {
+                if (!activity.equals(FULL)) {
+                    activity = FULL;
+                    LOG.warning("autopilot is " + FULL);
+                }
+            }
+        }
+    }
+
+    /// The backend of a member that has diverged or is still joining says nothing about the cluster's history.
+    private boolean isCurrent() {
+        var self = engine.membership().member(engine.memberId());
+        return self != null && !self.clientUrls().isEmpty() && engine.divergence() == null;
+    }
+
+    private QuotaPlanner.Usage usage() {
+        var backend = engine.machine().backend();
+        var view = engine.machine().store().view();
+        long inUse = backend.sizeInUse();
+        if (view.compactRevision() == compacted) {
+            lowestBytesInUse = Math.min(lowestBytesInUse, inUse);
+        } else {
+            compacted = view.compactRevision();
+            lowestBytesInUse = inUse;
+            defragmented = false;
+        }
+        return new QuotaPlanner.Usage(
+                engine.config().effectiveQuotaBytes(),
+                backend.size(),
+                inUse,
+                lowestBytesInUse,
+                view.revision(),
+                Math.max(0, compacted),
+                defragmented,
+                engine.machine().alarms().raised(AlarmType.NOSPACE),
+                engine.status().role() == Role.LEADER);
+    }
+
+    private void compact(long revision, QuotaPlanner.Usage usage) {
+        begin(
+                AutopilotAction.COMPACT,
+                "compacting the history up to revision " + revision + ", because " + usage.bytesInUse()
+                        + " bytes of the quota of " + usage.quotaBytes() + " are in use");
+        var request = InternalRaftRequest.newBuilder()
+                .setCompaction(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
+        finish(
+                CompletableFutures.<Outcome<? extends Message>>of(
+                                callback -> engine.proposer().propose(request, callback))
+                        .thenAccept(outcome -> {
+                            if (outcome instanceof Outcome.Refused<?>(var why) && why != Refusal.COMPACTED) {
+                                throw new IllegalStateException(why.text());
+                            }
+                        }),
+                RETRY_NANOS);
+    }
+
+    private void defragment(QuotaPlanner.Usage usage) {
+        begin(
+                AutopilotAction.DEFRAGMENT,
+                "defragmenting the backend, because its file has " + usage.fileBytes() + " bytes of the quota of "
+                        + usage.quotaBytes() + ", and " + usage.bytesInUse() + " are in use");
+        var done = CompletableFutures.<Boolean>of(callback -> maintenance.later(callback, () -> {
+            var backend = engine.machine().backend();
+            long began = engine.time().nanos();
+            try {
+                backend.defragment();
+                engine.meters().defragmented(engine.time().nanos() - began);
+                defragmented = true;
+                callback.done(true);
+            } catch (ClosedChannelException _) {
+                callback.refused(Refusal.STOPPED);
+            } catch (DiskFullException full) {
+                if (!backend.isWritable()) {
+                    throw full;
+                }
+                callback.refused(Refusal.NO_SPACE);
+            }
+        }));
+        finish(done, DEFRAGMENTATION_RETRY_NANOS);
+    }
+
+    private void begin(AutopilotAction action, String description) {
+        running = true;
+        activity = description;
+        action.record(engine.meters(), description);
+    }
+
+    private void finish(CompletableFuture<?> step, long retryNanos) {
+        var _ = step.whenComplete((_, failed) -> {
+            if (failed != null) {
+                LOG.warning("autopilot failed at " + activity + ": "
+                        + CompletableFutures.cause(failed).getMessage());
+                notBeforeNanos = engine.time().nanos() + retryNanos;
+            }
+            running = false;
+        });
+    }
+}

@@ -1,0 +1,47 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberStatus;
+
+/// Describes an [Observation] for `ceteractl cluster status`. Stateless.
+final class StatusResponses {
+    private StatusResponses() {}
+
+    static ClusterStatusResponse of(Observation cluster) {
+        var response = ClusterStatusResponse.newBuilder()
+                .setObserverID(cluster.self())
+                .setHasQuorum(cluster.hasQuorum())
+                .setFailureTolerance(Math.max(0, cluster.failureTolerance()));
+        if (!cluster.hasQuorum() || cluster.coordinator() != 0) {
+            var plan = Planner.plan(cluster);
+            var step = plan.step();
+            if (step != null) {
+                response.addActivities(step.description());
+            }
+            response.addAllActivities(plan.waits());
+        }
+        for (var observed : cluster.members()) {
+            response.addMembers(describe(observed, cluster.leader()));
+            var report = observed.report();
+            if (report != null && !report.getActivity().isEmpty()) {
+                response.addActivities("member " + observed + " is " + report.getActivity());
+            }
+        }
+        return response.build();
+    }
+
+    private static MemberStatus describe(ObservedMember observed, long leader) {
+        var member = observed.member();
+        var voterRole = member.id() == leader ? MemberStatus.Role.LEADER : MemberStatus.Role.FOLLOWER;
+        return MemberStatus.newBuilder()
+                .setID(member.id())
+                .setName(member.name())
+                .addAllPeerURLs(member.peerUrls())
+                .addAllClientURLs(member.clientUrls())
+                .setRole(member.learner() ? MemberStatus.Role.LEARNER : voterRole)
+                .setHealth(observed.health())
+                .setLag(observed.lag())
+                .setAutopilot(observed.hasAutopilot())
+                .build();
+    }
+}

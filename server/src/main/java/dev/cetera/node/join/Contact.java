@@ -1,0 +1,62 @@
+package dev.cetera.node.join;
+
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.Member;
+import dev.cetera.logs.Log;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.PeerException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What a peer URL has responded to a member that waits to start. Immutable.
+///
+/// @param report null if the query failed
+/// @param cluster its cluster, or null if it is not running
+/// @param failure why the query failed, or empty
+record Contact(String url, @Nullable MemberReport report, @Nullable Cluster cluster, String failure) {
+    /// A cluster as one running member describes it.
+    record Cluster(PeerClient.ClusterView view, PeerClient.Versions versions) {}
+
+    /// Queries a peer URL. The future never fails.
+    static CompletableFuture<Contact> query(PeerClient client, String url) {
+        return client.report(url)
+                .thenCompose(report -> report.getState() == MemberReport.State.RUNNING
+                        ? client.members(url)
+                                .thenCompose(view -> client.versions(Member.of(0, List.of(url), ""))
+                                        .thenApply(versions -> new Contact(url, report, new Cluster(view, versions), "")))
+                        : CompletableFuture.completedFuture(new Contact(url, report, null, "")))
+                .exceptionally(failed -> new Contact(
+                        url, null, null, String.valueOf(PeerException.of(failed).getMessage())));
+    }
+
+    boolean is(MemberReport.State state) {
+        return report != null && report.getState() == state;
+    }
+
+    boolean hasAutopilot() {
+        return report != null && report.getAutopilot();
+    }
+
+    List<Member> members() {
+        return cluster == null ? List.of() : cluster.view().members();
+    }
+
+    /// Returns the peer URLs of the cluster that it belongs to or has seen.
+    List<String> knownPeerUrls() {
+        return Stream.concat(
+                        members().stream().flatMap(member -> member.peerUrls().stream()),
+                        report == null ? Stream.empty() : report.getKnownPeerURLsList().stream())
+                .toList();
+    }
+
+    /// Returns the URL with its state, for the log.
+    @Override
+    public String toString() {
+        return report == null
+                ? Log.shown(failure)
+                : Log.shown(url) + " is " + report.getState().name().toLowerCase(Locale.ROOT);
+    }
+}

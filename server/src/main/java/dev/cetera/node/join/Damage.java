@@ -1,0 +1,110 @@
+package dev.cetera.node.join;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.node.StartException;
+import dev.cetera.node.bootstrap.AutopilotFile;
+import dev.cetera.node.spi.MemberConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Recognizes the failures that replacing a member repairs, and moves its directory aside. Stateless.
+public final class Damage {
+    private static final int COPY_BYTES = 1 << 20;
+
+    private Damage() {}
+
+    /// Returns whether a failure shows that the WAL, a snapshot or the backend is damaged or differs from the cluster's.
+    /// That excludes I/O errors, which a new directory would have too, and the key index, which a restart rebuilds.
+    public static boolean causes(Throwable failure, MemberConfig config) {
+        for (var cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CorruptionException corruption) {
+                return !corruption.concerns(config.indexDir());
+            }
+            if (cause instanceof StartException start && start.isDamage()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Records the damage that has stopped a running member, so that its next start replaces it.
+    public static void record(Disk disk, MemberConfig config, String reason, List<Member> members) throws IOException {
+        var urls = members.stream().flatMap(member -> member.peerUrls().stream()).toList();
+        new AutopilotFile(0, reason, urls, List.of()).write(disk, config.memberDir());
+    }
+
+    /// Returns where the last damaged `member` directory is kept. Its parent is a complete data directory.
+    static Path copyDir(MemberConfig config) {
+        return config.dataDir().resolve("damaged").resolve("member");
+    }
+
+    /// Moves the member directory to [#copyDir], in place of an earlier copy. Repeatable until its final rename.
+    static void setAside(Disk disk, MemberConfig config) throws IOException {
+        var copy = copyDir(config);
+        deleteTree(disk, copy);
+        disk.createDirectories(config.dataDir().resolve("damaged"));
+        disk.syncDirectory(config.dataDir());
+        if (config.walDir() != null && disk.isDirectory(config.logDir())) {
+            moveWal(disk, config.logDir(), config.memberDir().resolve("wal"));
+            disk.syncDirectory(config.memberDir());
+        }
+        disk.rename(config.memberDir(), copy);
+        disk.syncDirectory(config.dataDir().resolve("damaged"));
+        disk.syncDirectory(config.dataDir());
+    }
+
+    /// Copies and then deletes the files, because a dedicated WAL directory may be a mount point.
+    private static void moveWal(Disk disk, Path from, Path to) throws IOException {
+        if (from.toAbsolutePath().normalize().equals(to.toAbsolutePath().normalize())) {
+            return;
+        }
+        disk.createDirectories(to);
+        for (var name : disk.list(from)) {
+            if (!disk.isDirectory(from.resolve(name))) {
+                copy(disk, from.resolve(name), to.resolve(name));
+            }
+        }
+        disk.syncDirectory(to);
+        deleteFiles(disk, from);
+    }
+
+    private static void copy(Disk disk, Path from, Path to) throws IOException {
+        try (var in = disk.open(from, OpenMode.READ);
+                var out = disk.open(to, OpenMode.CREATE)) {
+            out.truncate(0);
+            long size = disk.size(from);
+            var buffer = ByteBuffer.allocate(COPY_BYTES);
+            for (long offset = 0; offset < size; offset += COPY_BYTES) {
+                var _ = in.read(buffer.clear(), offset);
+                out.write(buffer.flip(), offset);
+            }
+            out.sync();
+        }
+    }
+
+    /// Deletes the files of a directory durably, and keeps its subdirectories, such as `lost+found`.
+    static void deleteFiles(Disk disk, Path dir) throws IOException {
+        for (var name : disk.list(dir)) {
+            if (!disk.isDirectory(dir.resolve(name))) {
+                disk.delete(dir.resolve(name));
+            }
+        }
+        disk.syncDirectory(dir);
+    }
+
+    private static void deleteTree(Disk disk, Path path) throws IOException {
+        if (disk.isDirectory(path)) {
+            for (var name : disk.list(path)) {
+                deleteTree(disk, path.resolve(name));
+            }
+        }
+        if (disk.exists(path)) {
+            disk.delete(path);
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package dev.cetera.node.join;
+
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.logs.Log;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Decides what a member without usable data does next, from the responses of its contacts and nothing else. Immutable.
+///
+/// @param self this member's own report
+/// @param peerUrls its advertised peer URLs
+/// @param initial the initial members, or null if it must not bootstrap a cluster
+/// @param contacts the responses of all URLs from its flags and of `self`'s known peer URLs, except its own
+/// @param listened whether running members have had time to dial this one
+record JoinPlanner(
+        MemberReport self,
+        List<String> peerUrls,
+        @Nullable InitialCluster initial,
+        List<Contact> contacts,
+        boolean listened) {
+    /// The next step.
+    sealed interface Decision {}
+
+    /// Start in a cluster that lists this ID.
+    record Start(long id, PeerClient.ClusterView cluster, Version release) implements Decision {}
+
+    /// Create a cluster of these members.
+    record Bootstrap(InitialCluster.Resolved cluster) implements Decision {}
+
+    /// Send the join request to these peer URLs.
+    ///
+    /// @param hasLeader whether any of them knows a leader
+    record Request(List<String> urls, List<Member> members, Version release, boolean hasLeader) implements Decision {}
+
+    /// Try again later. The reason begins with "waiting".
+    record Wait(String reason) implements Decision {}
+
+    /// Give up, because an operator must act.
+    record Refuse(String reason) implements Decision {}
+
+    /// Give up, because the member is damaged and has no peers.
+    record Alone() implements Decision {}
+
+    JoinPlanner {
+        peerUrls = List.copyOf(peerUrls);
+        contacts = List.copyOf(contacts);
+    }
+
+    Decision decide() {
+        var running = where(contact -> contact.cluster() != null);
+        if (!running.isEmpty()) {
+            return join(running);
+        }
+        if (self.getState() == MemberReport.State.DAMAGED && contacts.isEmpty() && listened) {
+            return new Alone();
+        }
+        return initial == null || self.getState() != MemberReport.State.EMPTY
+                ? new Wait("waiting for a running member to respond: " + contacts)
+                : bootstrap(initial);
+    }
+
+    private List<Contact> where(Predicate<Contact> condition) {
+        return contacts.stream().filter(condition).toList();
+    }
+
+    // Running cluster
+
+    private Decision join(List<Contact> running) {
+        var clusters = running.stream()
+                .flatMap(contact -> Stream.ofNullable(contact.cluster()))
+                .toList();
+        var version = version(clusters);
+        if (version == null) {
+            return new Wait("waiting for a member to report its version: " + contacts);
+        }
+        if (VersionPolicy.isTooNew(version, Releases.NEWEST.withoutPatch())) {
+            return new Refuse("the cluster has version " + version.shortText() + ", and the newest supported one is "
+                    + Releases.NEWEST.shortText());
+        }
+        var release = Releases.presenting(version, Releases.DEFAULT);
+        for (var cluster : clusters) {
+            if (cluster.view().members().stream().anyMatch(member -> member.id() == self.getID())) {
+                return new Start(self.getID(), cluster.view(), release);
+            }
+        }
+        if (clusters.stream().map(cluster -> cluster.view().clusterId()).distinct().count() > 1) {
+            return new Wait("waiting until only one cluster responds: " + running);
+        }
+        var namesakes = where(contact -> contact.cluster() != null
+                && contact.report() != null
+                && !self.getName().isEmpty()
+                && contact.report().getName().equals(self.getName()));
+        if (!namesakes.isEmpty()) {
+            return new Refuse("a member named " + Log.shown(self.getName()) + " is running at "
+                    + Log.shown(namesakes.getFirst().url()) + "; stop it, or use another --name");
+        }
+        var admitting = where(contact -> contact.cluster() != null && contact.hasAutopilot());
+        if (admitting.isEmpty()) {
+            return startAsAdded(clusters.getFirst().view(), release);
+        }
+        return new Request(
+                admitting.stream().map(Contact::url).toList(),
+                admitting.getFirst().members(),
+                release,
+                admitting.stream().anyMatch(contact -> contact.report() != null && contact.report().getLeader() != 0));
+    }
+
+    /// Returns the cluster version or, while that is undecided, the lowest release of the members.
+    private static @Nullable Version version(List<Contact.Cluster> clusters) {
+        Version decided = null;
+        var releases = new ArrayList<Version>();
+        for (var cluster : clusters) {
+            var reported = Version.parse(cluster.versions().cluster());
+            if (reported != null && VersionPolicy.isDecided(reported)) {
+                decided = VersionPolicy.later(decided, reported);
+            }
+            Stream.ofNullable(Version.parse(cluster.versions().server())).forEach(releases::add);
+        }
+        return decided != null || releases.isEmpty() ? decided : VersionPolicy.lowest(releases).withoutPatch();
+    }
+
+    /// Handles a cluster in which no responding member runs autopilot. An ID from `member add` is used only if every
+    /// other member has responded, so none of them runs autopilot or knows that this ID has run before.
+    private Decision startAsAdded(PeerClient.ClusterView view, Version release) {
+        var added = view.members().stream()
+                .filter(member -> !Collections.disjoint(member.peerUrls(), peerUrls))
+                .findFirst();
+        if (added.isPresent()) {
+            long id = added.get().id();
+            boolean allResponded = view.members().stream()
+                    .allMatch(member -> member.id() == id
+                            || !where(contact -> member.peerUrls().contains(contact.url()) && contact.report() != null)
+                                    .isEmpty());
+            boolean neverPublished = contacts.stream()
+                    .filter(contact -> contact.cluster() != null)
+                    .allMatch(contact -> contact.members().stream()
+                            .anyMatch(member -> member.id() == id && member.clientUrls().isEmpty()));
+            if (allResponded && neverPublished) {
+                return new Start(id, view, release);
+            }
+        }
+        return new Wait("waiting for a member with --autopilot; without one, all members must be up, and this one must"
+                + " be added with 'member add', after 'member remove' if it has run before: " + contacts);
+    }
+
+    // New cluster
+
+    private Decision bootstrap(InitialCluster cluster) {
+        var members = new ArrayList<Member>();
+        for (var name : cluster.names()) {
+            var report = name.equals(self.getName()) ? self : reportOf(cluster.urls(name));
+            if (report == null || report.getState() != MemberReport.State.EMPTY) {
+                return new Wait("waiting for a running member, or for initial member " + Log.shown(name)
+                        + " to report that it is empty: " + contacts);
+            }
+            if (!report.getName().equals(name) || !report.getInitialCluster().equals(self.getInitialCluster())) {
+                return new Wait("waiting for the member at " + Log.shown(cluster.urls(name).getFirst())
+                        + " to have the name " + Log.shown(name) + ", the same --initial-cluster and the state new");
+            }
+            members.add(Member.of(report.getID(), cluster.urls(name), name));
+        }
+        var known = Stream.concat(
+                        self.getKnownPeerURLsList().stream(),
+                        contacts.stream().flatMap(contact -> contact.knownPeerUrls().stream()))
+                .filter(url -> !peerUrls.contains(url))
+                .toList();
+        for (var url : known) {
+            if (where(contact -> contact.url().equals(url) && contact.is(MemberReport.State.EMPTY)).isEmpty()) {
+                return new Wait("waiting for " + Log.shown(url) + ", which belonged to a running cluster, to respond");
+            }
+        }
+        if (!where(contact -> contact.is(MemberReport.State.DAMAGED)).isEmpty()) {
+            return new Wait("waiting for a running member, because a cluster has existed: " + contacts);
+        }
+        if (!cluster.names().getFirst().equals(self.getName())) {
+            return new Wait("waiting for initial member " + Log.shown(cluster.names().getFirst())
+                    + " to bootstrap the cluster");
+        }
+        if (!listened) {
+            return new Wait("waiting to see whether a running cluster knows this member");
+        }
+        members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
+        return new Bootstrap(new InitialCluster.Resolved(
+                MemberId.cluster(members.stream().map(Member::id).toList()), members));
+    }
+
+    private @Nullable MemberReport reportOf(List<String> urls) {
+        var responding = where(contact -> urls.contains(contact.url()) && contact.report() != null);
+        return responding.isEmpty() ? null : responding.getFirst().report();
+    }
+}

@@ -1,0 +1,331 @@
+package dev.cetera.node.join;
+
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.PeerUrls;
+import dev.cetera.config.Clustering;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.StartException;
+import dev.cetera.node.bootstrap.AutopilotFile;
+import dev.cetera.node.bootstrap.NewDirectory;
+import dev.cetera.node.spi.AutopilotAction;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.raft.HardState;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.Snapshot;
+import dev.cetera.wal.Wal;
+import dev.cetera.wal.WalOptions;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Gives a member without usable data a new identity and WAL. Its owner serves [#report] on the peer URLs, calls
+/// [#attempt] until it succeeds, and then starts the member as at any restart. A crash at any point is safe.
+///
+/// Thread-safe, but attempts must not overlap.
+public final class Joiner {
+    /// See [JoinPlanner#listened]. In election timeouts.
+    private static final int LISTEN_ELECTIONS = 2;
+
+    private static final int MAX_KNOWN_URLS = 64;
+    private static final Log LOG = Log.of("autopilot");
+
+    /// What a joiner gets from its owner.
+    ///
+    /// @param random draws the member ID; it must not repeat after a loss of the disk
+    public record Environment(
+            Disk disk, WalOptions walOptions, TimeSource time, RandomGenerator random, NodeMetrics metrics) {}
+
+    private final Disk disk;
+    private final MemberConfig config;
+    private final Environment environment;
+    private final NewDirectory directory;
+    private final InitialCluster configured;
+    private final boolean mayBootstrap;
+    private final long id;
+    private final long startNanos;
+    private final Set<String> knownUrls = new ConcurrentSkipListSet<>();
+
+    private volatile String damage;
+    private volatile AutopilotFile stored;
+    private volatile String loggedStatus = "";
+
+    private Joiner(MemberConfig config, Environment environment, AutopilotFile stored, String damage)
+            throws StartException {
+        this.disk = environment.disk();
+        this.config = config;
+        this.environment = environment;
+        this.directory = new NewDirectory(disk, config, environment.walOptions());
+        try {
+            this.configured = InitialCluster.parse(config.initialCluster());
+            boolean named = configured.names().contains(config.name());
+            if (named) {
+                configured.check(config.name());
+            }
+            this.mayBootstrap = named && config.clustering().beginning() == Clustering.Beginning.FOUND;
+        } catch (BadClusterException bad) {
+            throw new StartException(String.valueOf(bad.getMessage()), bad);
+        }
+        this.stored = stored;
+        this.damage = damage;
+        this.id = stored.joinId() != 0 ? stored.joinId() : environment.random().nextLong() | 1;
+        this.startNanos = environment.time().nanos();
+        learn(stored.knownPeerUrls());
+    }
+
+    /// Examines the data directory.
+    ///
+    /// @param foundDamage why the last attempt to open the directory has failed, or empty
+    /// @return null if the member should start from its directory
+    public static @Nullable Joiner open(MemberConfig config, Environment environment, String foundDamage)
+            throws IOException {
+        var disk = environment.disk();
+        var stored = AutopilotFile.read(disk, config.memberDir());
+        var damage = foundDamage.isEmpty() ? stored.damage() : foundDamage;
+        boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
+        if (Wal.exists(disk, config.logDir()) && (damage.isEmpty() || forced)) {
+            if (stored.joinId() == 0 || !isUnfinished(disk, config, stored.joinId())) {
+                var running = new AutopilotFile(0, "", stored.knownPeerUrls(), stored.members());
+                if (!running.equals(stored)) {
+                    running.write(disk, config.memberDir());
+                }
+                return null;
+            }
+            Damage.deleteFiles(disk, config.logDir());
+        }
+        var joiner = new Joiner(config, environment, stored, damage.isEmpty() ? orphanedBackend(disk, config) : damage);
+        joiner.directory.prepare();
+        if (stored.equals(AutopilotFile.NONE)) {
+            // A crash may have followed the rename of the old directory.
+            joiner.learn(AutopilotFile.read(disk, Damage.copyDir(config)).knownPeerUrls());
+        }
+        joiner.store(List.of(), false);
+        if (!joiner.damage.isEmpty()) {
+            LOG.error("this member's data is damaged, and autopilot will replace it: " + joiner.damage);
+        }
+        return joiner;
+    }
+
+    /// Returns whether a crash interrupted the creation of this ID's WAL. Such a WAL has no vote and no term.
+    private static boolean isUnfinished(Disk disk, MemberConfig config, long id) throws IOException {
+        try {
+            var log = Wal.read(disk, config.logDir(), Wal.SnapshotMark.NONE);
+            return log.metadata().nodeId() == id && log.hardState().equals(HardState.NONE);
+        } catch (IOException _) {
+            return false; // the start reports it
+        }
+    }
+
+    /// Returns the damage of a directory that has a backend but no WAL, or an empty string.
+    private static String orphanedBackend(Disk disk, MemberConfig config) throws IOException {
+        if (!disk.exists(config.backendFile()) || disk.size(config.backendFile()) == 0) {
+            return "";
+        }
+        try (var backend = Snapshot.of(disk, config.backendFile())) {
+            return backend.has(Bucket.META) && backend.consistentIndex() != 0
+                    ? config.backendFile() + " has data, and there is no WAL in " + config.logDir()
+                    : "";
+        } catch (CorruptionException damaged) {
+            return String.valueOf(damaged.getMessage());
+        }
+    }
+
+    /// Returns the response to `/members/report`.
+    public MemberReport report() {
+        return MemberReport.newBuilder()
+                .setState(damage.isEmpty() ? MemberReport.State.EMPTY : MemberReport.State.DAMAGED)
+                .setID(id)
+                .setName(config.name())
+                .setAutopilot(true)
+                .setInitialCluster(mayBootstrap ? configured.toString() : "")
+                .addAllKnownPeerURLs(knownUrls)
+                .build();
+    }
+
+    /// Records the peer URLs of members of a running cluster, such as those that dial this one. Ignores invalid ones.
+    public void learn(List<String> peerUrls) {
+        for (var url : peerUrls) {
+            try {
+                if (knownUrls.size() < MAX_KNOWN_URLS) {
+                    knownUrls.addAll(PeerUrls.parse(List.of(url)));
+                }
+            } catch (BadClusterException bad) {
+                LOG.debug("ignoring a peer URL: " + Log.shown(String.valueOf(bad.getMessage())));
+            }
+        }
+    }
+
+    /// Queries the contacts once, and takes the next step.
+    ///
+    /// @param blocking runs the disk I/O
+    /// @return whether the directory is ready. Fails with an [IOException] if the member cannot start
+    public CompletableFuture<Boolean> attempt(PeerClient client, Executor blocking) {
+        // Evaluated first, so that the queries cover every member that dialed this one during that time.
+        boolean listened = environment.time().nanos() - startNanos >= LISTEN_ELECTIONS * config.electionNanos();
+        var queries = contactUrls().stream().map(url -> Contact.query(client, url)).toList();
+        return CompletableFutures.all(queries)
+                .thenComposeAsync(
+                        contacts -> {
+                            try {
+                                return act(contacts, listened, client, blocking);
+                            } catch (IOException failed) {
+                                return CompletableFuture.failedFuture(failed);
+                            }
+                        },
+                        blocking);
+    }
+
+    private Set<String> contactUrls() {
+        var urls = new TreeSet<>(knownUrls);
+        configured.names().stream()
+                .filter(name -> !name.equals(config.name()))
+                .forEach(name -> urls.addAll(configured.urls(name)));
+        config.settings().get(MemberSetting.JOIN).forEach(url -> urls.add(url.toString()));
+        config.peerUrls().forEach(urls::remove);
+        return urls;
+    }
+
+    private CompletableFuture<Boolean> act(List<Contact> responses, boolean listened, PeerClient client, Executor blocking)
+            throws IOException {
+        // A name in --join may resolve to this member itself.
+        var contacts = responses.stream()
+                .filter(contact -> contact.report() == null || contact.report().getID() != id)
+                .toList();
+        contacts.forEach(contact -> learn(contact.knownPeerUrls()));
+        store(List.of(), false);
+        var planner = new JoinPlanner(report(), config.peerUrls(), mayBootstrap ? configured : null, contacts, listened);
+        switch (planner.decide()) {
+            case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
+            case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
+            case JoinPlanner.Alone() -> throw new StartException(damage + "; no other member is known to replace it");
+            case JoinPlanner.Request request -> {
+                return request(request, client, blocking);
+            }
+            case JoinPlanner.Bootstrap(var cluster) -> {
+                bootstrap(cluster);
+                return CompletableFuture.completedFuture(true);
+            }
+            case JoinPlanner.Start start -> {
+                start(start);
+                return CompletableFuture.completedFuture(true);
+            }
+        }
+        return CompletableFuture.completedFuture(false);
+    }
+
+    private CompletableFuture<Boolean> request(JoinPlanner.Request plan, PeerClient client, Executor blocking)
+            throws IOException {
+        directory.checkLearners(plan.members(), plan.release());
+        store(List.of(), plan.hasLeader());
+        var request = JoinRequest.newBuilder()
+                // A damaged member that has not stored its ID must not be admitted, and only learns why it waits.
+                .setID(stored.joinId())
+                .setName(config.name())
+                .addAllPeerURLs(config.peerUrls())
+                .setUser(config.settings().get(MemberSetting.JOIN_USER))
+                .setPassword(config.settings().get(MemberSetting.JOIN_PASSWORD))
+                .build();
+        var pending = plan.urls().stream()
+                .map(url -> client.join(url, request).exceptionally(_ -> JoinResponse.getDefaultInstance()))
+                .toList();
+        return CompletableFutures.all(pending)
+                .thenApplyAsync(
+                        responses -> {
+                            for (var response : responses) {
+                                if (response.getRefused() && request.getID() != 0) {
+                                    throw new CompletionException(refuse(response.getReason()));
+                                }
+                            }
+                            responses.stream()
+                                    .filter(response -> !response.getRefused() && !response.getReason().isEmpty())
+                                    .findFirst()
+                                    .ifPresent(response -> logStatus("asked to join; the cluster reports: "
+                                            + response.getReason().replaceAll("\\p{Cntrl}", ".")));
+                            return false;
+                        },
+                        blocking);
+    }
+
+    /// Forgets the ID, so that a start with corrected flags begins anew.
+    private IOException refuse(String reason) {
+        var refusal = new StartException("cannot join the cluster: " + reason.replaceAll("\\p{Cntrl}", "."));
+        try {
+            new AutopilotFile(0, stored.damage(), List.copyOf(knownUrls), List.of()).write(disk, config.memberDir());
+        } catch (IOException failed) {
+            refusal.addSuppressed(failed);
+        }
+        return refusal;
+    }
+
+    private void bootstrap(InitialCluster.Resolved cluster) throws IOException {
+        AutopilotAction.BOOTSTRAP.record(
+                environment.metrics(),
+                "bootstrapping cluster " + MemberId.text(cluster.clusterId()) + ", because all initial members are empty");
+        directory.bootstrap(id, cluster);
+        finish(List.of());
+    }
+
+    private void start(JoinPlanner.Start plan) throws IOException {
+        var members = plan.cluster().members();
+        directory.checkLearners(members, plan.release());
+        if (!damage.isEmpty()) {
+            store(List.of(), true);
+            AutopilotAction.SET_ASIDE.record(
+                    environment.metrics(),
+                    "moving " + config.memberDir() + " to " + Damage.copyDir(config)
+                            + ", because the cluster has replaced this damaged member");
+            Damage.setAside(disk, config);
+            damage = "";
+            directory.prepare();
+        }
+        store(members, false);
+        AutopilotAction.JOIN.record(
+                environment.metrics(),
+                "starting as member " + MemberId.text(plan.id()) + ", which cluster "
+                        + MemberId.text(plan.cluster().clusterId()) + " has added");
+        directory.join(plan.id(), plan.cluster().clusterId(), plan.release());
+        finish(members);
+    }
+
+    /// Deletes the ID from the file, so that it cannot be used again if only the WAL is lost.
+    private void finish(List<Member> members) throws IOException {
+        new AutopilotFile(0, "", List.copyOf(knownUrls), members).write(disk, config.memberDir());
+    }
+
+    /// Stores what must survive a crash. Damage is stored only once a cluster may remove the old member: until then,
+    /// the next start tries the directory again, which may be what the quorum needs.
+    private void store(List<Member> members, boolean mayBeRemoved) throws IOException {
+        boolean committed = damage.isEmpty() || mayBeRemoved || stored.joinId() != 0;
+        var next = new AutopilotFile(committed ? id : 0, committed ? damage : "", List.copyOf(knownUrls), members);
+        if (!next.equals(stored)) {
+            next.write(disk, config.memberDir());
+            stored = next;
+        }
+    }
+
+    private void logStatus(String status) {
+        if (!status.equals(loggedStatus)) {
+            loggedStatus = status;
+            LOG.warning(status);
+        }
+    }
+}

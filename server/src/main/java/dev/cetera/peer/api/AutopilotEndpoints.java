@@ -1,0 +1,69 @@
+package dev.cetera.peer.api;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Request;
+import dev.cetera.http.Response;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Serves Cetera's own peer endpoints for autopilot and the cluster status. Stateless.
+public final class AutopilotEndpoints {
+    public static final String REPORT = "/members/report";
+
+    private AutopilotEndpoints() {}
+
+    /// Returns the routes of a running member.
+    ///
+    /// @param certified returns whether the peer port admits only callers with a verified certificate
+    public static Map<String, HttpRouter.Handler> routes(Node node, BooleanSupplier certified) {
+        return Map.of(
+                REPORT,
+                report(node::report),
+                "/members/join",
+                (request, reply) -> join(node, certified.getAsBoolean(), request, reply));
+    }
+
+    public static HttpRouter.Handler report(Supplier<MemberReport> report) {
+        return (request, reply) ->
+                reply.accept(request.method().equals("GET") ? protobuf(report.get()) : Response.notAllowed("GET"));
+    }
+
+    private static void join(Node node, boolean certified, Request request, Consumer<Response> reply) {
+        if (!request.method().equals("POST")) {
+            reply.accept(Response.notAllowed("POST"));
+            return;
+        }
+        JoinRequest parsed;
+        try {
+            parsed = JoinRequest.parseFrom(request.body());
+        } catch (InvalidProtocolBufferException _) {
+            reply.accept(Response.error(400, "error unmarshalling request"));
+            return;
+        }
+        node.join(parsed, certified, new Callback<>() {
+            @Override
+            public void done(JoinResponse response) {
+                reply.accept(protobuf(response));
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                reply.accept(Response.error(503, why.text()));
+            }
+        });
+    }
+
+    private static Response protobuf(MessageLite message) {
+        return new Response(200, Response.PROTOBUF, message.toByteString(), Map.of());
+    }
+}

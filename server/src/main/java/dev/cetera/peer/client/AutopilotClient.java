@@ -1,0 +1,81 @@
+package dev.cetera.peer.client;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.Member;
+import dev.cetera.node.spi.PeerException;
+import dev.cetera.prometheus.MemberMetrics;
+import io.netty.handler.codec.http.HttpMethod;
+import java.util.concurrent.CompletableFuture;
+
+/// Sends the peer requests of autopilot and of the cluster status. Thread-safe.
+final class AutopilotClient {
+    /// Short, because a member that responds later does not count as healthy, and a round waits for all.
+    private static final long TIMEOUT_NANOS = 2_000_000_000L;
+
+    private static final int MAX_RESPONSE = 1 << 20;
+
+    /// The report of a member that does not serve one: etcd, or an earlier Cetera.
+    private static final MemberReport RUNNING =
+            MemberReport.newBuilder().setState(MemberReport.State.RUNNING).build();
+
+    private final PeerHttpClient http;
+    private final ProgressClient metrics;
+
+    AutopilotClient(PeerHttpClient http, ProgressClient metrics) {
+        this.http = http;
+        this.metrics = metrics;
+    }
+
+    CompletableFuture<MemberReport> report(String url) {
+        return http.ask(new PeerHttpClient.Call(
+                        HttpMethod.GET, url, "/members/report", "", ByteString.EMPTY, 0, MAX_RESPONSE, TIMEOUT_NANOS))
+                .thenApply(response -> response.status() == 404 ? RUNNING : parse(url, response, MemberReport.parser()));
+    }
+
+    CompletableFuture<MemberReport> report(Member member) {
+        return HttpPeerClient.from(member.peerUrls(), 0, this::report, new PeerException("it has no peer URL"))
+                .thenCompose(report -> report.getID() != 0
+                        ? CompletableFuture.completedFuture(report)
+                        : metrics.metrics(member).handle((scraped, failed) -> {
+                            var known = RUNNING.toBuilder().setID(member.id());
+                            return (failed == null ? withMetrics(known, scraped) : known).build();
+                        }));
+    }
+
+    private static MemberReport.Builder withMetrics(MemberReport.Builder report, MemberMetrics metrics) {
+        long quota = metrics.value("etcd_server_quota_backend_bytes").orElse(0);
+        return report.setAppliedIndex(
+                        metrics.value("etcd_server_proposals_applied_total").orElse(0))
+                .setBackendBytes(metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(Long.MAX_VALUE))
+                .setQuotaBytes(quota < 0 ? Long.MAX_VALUE : quota);
+    }
+
+    CompletableFuture<JoinResponse> join(String url, JoinRequest request) {
+        return http.ask(new PeerHttpClient.Call(
+                        HttpMethod.POST,
+                        url,
+                        "/members/join",
+                        "application/protobuf",
+                        request.toByteString(),
+                        0,
+                        MAX_RESPONSE,
+                        TIMEOUT_NANOS))
+                .thenApply(response -> parse(url, response, JoinResponse.parser()));
+    }
+
+    private static <T> T parse(String url, PeerHttpClient.Response response, Parser<T> parser) {
+        if (response.status() != 200) {
+            throw HttpPeerClient.failure(url + ": status " + response.status() + ": " + HttpPeerClient.shown(response));
+        }
+        try {
+            return parser.parseFrom(response.body());
+        } catch (InvalidProtocolBufferException _) {
+            throw HttpPeerClient.failure(url + ": malformed response: " + HttpPeerClient.shown(response));
+        }
+    }
+}

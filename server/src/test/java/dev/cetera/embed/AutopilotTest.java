@@ -1,0 +1,197 @@
+package dev.cetera.embed;
+
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberStatus;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.config.Config;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Embedded members with `--autopilot`, on real ports and files.
+class AutopilotTest {
+    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final ByteString KEY = ByteString.copyFromUtf8("key");
+
+    @TempDir
+    Path dir;
+
+    private final List<Host> hosts = new ArrayList<>();
+
+    private final class Host {
+        final Path data;
+        final int peerPort = freePort();
+        final List<String> flags = new ArrayList<>();
+        CompletableFuture<Cetera> started = new CompletableFuture<>();
+        Thread starting = Thread.currentThread();
+
+        Host(String name) {
+            data = dir.resolve(hosts.size() + name);
+            flags.addAll(List.of(
+                    "--autopilot",
+                    "--name=" + name,
+                    "--data-dir=" + data,
+                    "--heartbeat-interval=50",
+                    "--election-timeout=500",
+                    "--listen-client-urls=http://127.0.0.1:0",
+                    "--advertise-client-urls=http://127.0.0.1:0",
+                    "--listen-peer-urls=" + url(),
+                    "--initial-advertise-peer-urls=" + url()));
+            hosts.add(this);
+        }
+
+        String url() {
+            return "http://127.0.0.1:" + peerPort;
+        }
+
+        Host start(String... more) {
+            flags.addAll(List.of(more));
+            var result = new CompletableFuture<Cetera>();
+            started = result;
+            starting = Thread.ofPlatform().start(() -> {
+                try {
+                    result.complete(Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {}));
+                } catch (IOException | RuntimeException failed) {
+                    result.completeExceptionally(failed);
+                }
+            });
+            return this;
+        }
+
+        <T> T call(Function<ManagedChannel, T> call) throws Exception {
+            var cetera = started.get(SOON.toSeconds(), TimeUnit.SECONDS);
+            cetera.awaitServing(SOON.toMillis());
+            var channel = NettyChannelBuilder.forAddress(cetera.clientAddresses().getFirst())
+                    .usePlaintext()
+                    .build();
+            try {
+                return call.apply(channel);
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+
+        ClusterStatusResponse status() throws Exception {
+            return call(channel -> ClusterStatusGrpc.newBlockingStub(channel).get(ClusterStatusRequest.getDefaultInstance()));
+        }
+
+        void awaitHealthyVoters(int count) {
+            await(count + " healthy voters", SOON, () -> {
+                var status = status();
+                return status.getHasQuorum()
+                        && status.getMembersCount() == count
+                        && status.getMembersList().stream()
+                                .allMatch(member -> member.getHealth() == MemberStatus.Health.HEALTHY
+                                        && member.getRole() != MemberStatus.Role.LEARNER);
+            });
+        }
+
+        void put() throws Exception {
+            call(channel -> KVGrpc.newBlockingStub(channel).put(PutRequest.newBuilder().setKey(KEY).build()));
+        }
+
+        long keys() throws Exception {
+            return call(channel -> KVGrpc.newBlockingStub(channel).range(RangeRequest.newBuilder().setKey(KEY).build()))
+                    .getCount();
+        }
+
+        void stop() {
+            if (!started.isDone()) {
+                starting.interrupt();
+            }
+            started.thenAccept(Cetera::close).exceptionally(_ -> null).join();
+        }
+
+        void wipe() throws IOException {
+            try (var files = Files.walk(data)) {
+                for (var path : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+
+    private static int freePort() {
+        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    @AfterEach
+    void stopAll() {
+        hosts.forEach(Host::stop);
+    }
+
+    @Test
+    void membersJoinASingleOneWhichIsThenWipedAndRejoins() throws Exception {
+        var a = new Host("a").start();
+        a.put();
+        long formerId = a.status().getObserverID();
+        var b = new Host("b").start("--join=" + a.url());
+        new Host("c").start("--join=" + a.url());
+        b.awaitHealthyVoters(3);
+
+        a.stop();
+        a.wipe();
+        a.start().awaitHealthyVoters(3);
+
+        assertThat(a.keys()).isEqualTo(1);
+        assertThat(a.status().getMembersList()).noneMatch(member -> member.getID() == formerId);
+        assertThat(a.status().getFailureTolerance()).isEqualTo(1);
+    }
+
+    @Test
+    void aDamagedMemberIsReplacedAndARunningOneIsNot() throws Exception {
+        var a = new Host("a");
+        var b = new Host("b");
+        var c = new Host("c");
+        var initial = "--initial-cluster=a=" + a.url() + ",b=" + b.url() + ",c=" + c.url();
+        List.of(a, b, c).forEach(host -> host.start(initial, "--initial-cluster-release=latest"));
+        c.awaitHealthyVoters(3);
+        c.put();
+
+        c.stop();
+        var segment = Path.of("member/wal/0000000000000000-0000000000000000.wal");
+        try (var file = new RandomAccessFile(c.data.resolve(segment).toFile(), "rw")) {
+            file.seek(100);
+            file.writeLong(-1);
+        }
+        c.start().awaitHealthyVoters(3);
+
+        assertThat(c.keys()).isEqualTo(1);
+        assertThat(c.data.resolve("damaged").resolve(segment)).isNotEmptyFile();
+
+        var namesake = new Host("b").start("--join=" + a.url());
+        assertThatThrownBy(() -> namesake.started.get(SOON.toSeconds(), TimeUnit.SECONDS))
+                .isInstanceOf(ExecutionException.class)
+                .hasMessageContaining("is running at " + b.url());
+    }
+}
