@@ -1,0 +1,186 @@
+package dev.cetera.node.autopilot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.cluster.Member;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class PlannerTest {
+    private static final AlarmMember NO_SPACE =
+            AlarmMember.newBuilder().setMemberID(1).setAlarm(AlarmType.NOSPACE).build();
+
+    private final List<ObservedMember> members = new ArrayList<>(List.of(voter(1), voter(2), voter(3)));
+    private final List<Candidate> candidates = new ArrayList<>();
+    private final List<AlarmMember> alarms = new ArrayList<>();
+    private long learnerLimit = 1;
+    private long self = 1;
+
+    private static String url(long host) {
+        return "http://m" + host + ":2380";
+    }
+
+    private static MemberReport.Builder report() {
+        return MemberReport.newBuilder().setAutopilot(true).setQuotaBytes(1000);
+    }
+
+    private static ObservedMember member(long id, boolean learner, MemberReport.@Nullable Builder report, long lag) {
+        return new ObservedMember(
+                new Member(id, List.of(url(id)), "m" + id, List.of("http://client"), learner),
+                report == null ? null : report.build(),
+                lag);
+    }
+
+    private static ObservedMember voter(long id) {
+        return member(id, false, report(), 0);
+    }
+
+    private static ObservedMember down(long id) {
+        return member(id, false, null, -1);
+    }
+
+    private void request(long id, String name, long host, boolean patient) {
+        candidates.add(new Candidate(id, name, List.of(url(host)), true, patient));
+    }
+
+    private Observation observation() {
+        return new Observation(self, 1, members, Set.of(9L), learnerLimit, candidates, alarms);
+    }
+
+    private Plan plan() {
+        return Planner.plan(observation());
+    }
+
+    @Test
+    void aWipedMemberIsRemovedAndThenAddedAsALearner() {
+        members.set(2, down(3));
+        request(30, "m3", 3, false);
+        assertThat(plan().step()).isInstanceOfSatisfying(Plan.Remove.class, step -> assertThat(step.member()).isEqualTo(3));
+
+        members.removeLast();
+        assertThat(plan().step())
+                .isInstanceOfSatisfying(
+                        Plan.Add.class,
+                        step -> assertThat(step.member()).isEqualTo(new Member(30, List.of(url(3)), "", List.of(), true)));
+    }
+
+    @Test
+    void aRunningMemberAndARemovedIdAreRefused() {
+        request(30, "m3", 7, true);
+        request(9, "m9", 9, true);
+
+        assertThat(plan().step()).isNull();
+        assertThat(plan().responses().values()).hasSize(2).allMatch(JoinResponse::getRefused);
+    }
+
+    @Test
+    void aMemberAtAnotherUrlGetsTimeToReturn() {
+        members.set(2, down(3));
+        request(30, "m3", 7, false);
+        assertThat(plan().step()).isNull();
+
+        candidates.clear();
+        request(30, "m3", 7, true);
+        assertThat(plan().step()).isInstanceOf(Plan.Remove.class);
+    }
+
+    @Test
+    void aCandidateMustRespondAtItsUrl() {
+        candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true));
+
+        assertThat(plan().step()).isNull();
+        assertThat(plan().waits()).singleElement().asString().contains("to respond at that peer URL");
+    }
+
+    @Test
+    void nothingHappensWithoutAQuorum() {
+        members.set(1, down(2));
+        members.set(2, down(3));
+        request(30, "m3", 3, true);
+
+        assertThat(plan().step()).isNull();
+        assertThat(plan().waits()).singleElement().asString().contains("2 (m2) is unreachable", "--force-new-cluster");
+    }
+
+    @Test
+    void aFormerMemberStaysWhileItsSuccessorCannotBeAdded() {
+        members.set(2, down(3));
+        members.add(member(4, true, report().setAutopilot(false), 0));
+        request(30, "m3", 3, true);
+
+        assertThat(plan().step()).isNull();
+        assertThat(plan().waits()).singleElement().asString().contains("cluster leave 4");
+    }
+
+    @Test
+    void onlyALearnerThatHasCaughtUpIsPromoted() {
+        members.add(member(4, true, report(), 5_000));
+        assertThat(plan().step()).isNull();
+
+        members.set(3, member(4, true, report(), 10));
+        assertThat(plan().step()).isInstanceOf(Plan.Promote.class);
+    }
+
+    @Test
+    void aVoterIsNotAddedIfTheQuorumWouldDependOnIt() {
+        learnerLimit = 0;
+        request(40, "m4", 4, true);
+        assertThat(plan().step())
+                .isInstanceOfSatisfying(Plan.Add.class, step -> assertThat(step.member().learner()).isFalse());
+
+        members.set(2, down(3));
+        assertThat(plan().step()).isNull();
+    }
+
+    @Test
+    void divergedMembersStopOneAtATime() {
+        members.add(member(4, false, report().setDiverged(true), 0));
+        members.add(member(5, false, report().setDiverged(true), 0));
+        self = 5;
+        assertThat(plan().step()).isNull();
+        self = 4;
+        assertThat(plan().step()).isInstanceOf(Plan.StopForRepair.class);
+
+        members.set(2, down(3));
+        assertThat(plan().step()).isNull();
+    }
+
+    @Test
+    void noSpaceIsDisarmedWhenAllMembersHaveSpace() {
+        alarms.add(NO_SPACE);
+        assertThat(plan().step()).isInstanceOf(Plan.Disarm.class);
+
+        for (var lacking : List.of(
+                down(3),
+                member(3, false, report().setBackendBytes(960), 0),
+                member(3, false, report().setOutOfMemory(true), 0))) {
+            members.set(2, lacking);
+            assertThat(plan().step()).isNull();
+        }
+    }
+
+    @Test
+    void corruptIsDisarmedOnlyForARemovedMember() {
+        alarms.add(NO_SPACE.toBuilder().setAlarm(AlarmType.CORRUPT).build());
+        assertThat(plan().step()).isNull();
+
+        alarms.add(alarms.getFirst().toBuilder().setMemberID(9).build());
+        assertThat(plan().step())
+                .isInstanceOfSatisfying(Plan.Disarm.class, step -> assertThat(step.alarm()).isEqualTo(alarms.getLast()));
+    }
+
+    @Test
+    void theFirstAutopilotVoterCoordinatesUnderAnEtcdLeader() {
+        assertThat(observation().coordinator()).isEqualTo(1);
+
+        members.set(0, member(1, false, report().setAutopilot(false), 0));
+        assertThat(observation().coordinator()).isEqualTo(2);
+    }
+}
