@@ -56,6 +56,14 @@ class RevertInteropTest {
                 }
                 return super.read();
             }
+
+            @Override
+            public synchronized int read(byte[] bytes, int offset, int length) {
+                if (pos == 0) {
+                    meanwhile.run();
+                }
+                return super.read(bytes, offset, length);
+            }
         };
     }
 
