@@ -183,7 +183,11 @@ public final class Main {
     }
 
     private int serveOnce(
-            Config config, NodeFactory nodes, Logs logs, SystemdNotifier systemd, CompletableFuture<Integer> signalled) {
+            Config config,
+            NodeFactory nodes,
+            Logs logs,
+            SystemdNotifier systemd,
+            CompletableFuture<Integer> signalled) {
         var end = signalled.copy();
         Cetera cetera;
         try {

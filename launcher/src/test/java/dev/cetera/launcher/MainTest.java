@@ -379,8 +379,7 @@ final class MainTest {
             throw new NoSuchMethodError("not in this gRPC");
         };
         var config = Config.ofFlags(arguments());
-        assertThatThrownBy(() -> startMember(config, fake, _ -> {}, _ -> {}))
-                .isInstanceOf(NoSuchMethodError.class);
+        assertThatThrownBy(() -> startMember(config, fake, _ -> {}, _ -> {})).isInstanceOf(NoSuchMethodError.class);
         assertThat(fake.closed).isTrue();
     }
 
@@ -393,8 +392,8 @@ final class MainTest {
             return fake;
         };
         var told = new CompletableFuture<Thread>();
-        try (var cetera = startMember(
-                Config.ofFlags(arguments()), dying, _ -> {}, _ -> told.complete(Thread.currentThread()))) {
+        try (var cetera =
+                startMember(Config.ofFlags(arguments()), dying, _ -> {}, _ -> told.complete(Thread.currentThread()))) {
             assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
             assertThat(cetera.serving())
                     .failsWithin(10, TimeUnit.SECONDS)

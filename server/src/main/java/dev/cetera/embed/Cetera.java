@@ -140,7 +140,7 @@ public final class Cetera implements AutoCloseable {
     private static boolean isSingleMember(Config config) {
         return !config.settings().get(MemberSetting.AUTOPILOT)
                 && Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
-                .allMatch(entry -> entry.startsWith(config.name() + "="));
+                        .allMatch(entry -> entry.startsWith(config.name() + "="));
     }
 
     /// Starts a member, after it has joined a cluster if it runs autopilot.
@@ -270,7 +270,10 @@ public final class Cetera implements AutoCloseable {
             Thread.ofPlatform().daemon(true).name("end").start(() -> {
                 try {
                     var running = member;
-                    JoinStep.recordFailure(config, why, running == null ? List.of() : running.node().members());
+                    JoinStep.recordFailure(
+                            config,
+                            why,
+                            running == null ? List.of() : running.node().members());
                     undoRejectedStart(why);
                 } finally {
                     fatal.accept(why);

@@ -63,8 +63,8 @@ final class JoinStep {
                 actions.add(action);
             }
         };
-        var environment =
-                new Joiner.Environment(Disk.real(), WalOptions.DEFAULTS, TimeSource.system(), new SecureRandom(), metrics);
+        var environment = new Joiner.Environment(
+                Disk.real(), WalOptions.DEFAULTS, TimeSource.system(), new SecureRandom(), metrics);
         var member = DiskMember.memberConfig(config);
         var damage = "";
         while (true) {
@@ -96,7 +96,8 @@ final class JoinStep {
     static void recordFailure(Config config, Throwable failure, List<Member> members) {
         try {
             if (isRepairable(config, failure)) {
-                Damage.record(Disk.real(), DiskMember.memberConfig(config), String.valueOf(failure.getMessage()), members);
+                Damage.record(
+                        Disk.real(), DiskMember.memberConfig(config), String.valueOf(failure.getMessage()), members);
             }
         } catch (IOException failed) {
             LOG.error("cannot record the damage for the next start (" + IoErrors.of(failed) + ")");
@@ -145,7 +146,9 @@ final class JoinStep {
             return addresses;
         };
         try (var client = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), () -> 0, rotating)) {
-            return joiner.attempt(client, task -> Thread.ofVirtual().name("join").start(task)).join();
+            return joiner.attempt(
+                            client, task -> Thread.ofVirtual().name("join").start(task))
+                    .join();
         } catch (CompletionException failed) {
             if (failed.getCause() instanceof IOException known) {
                 throw known;
@@ -163,7 +166,8 @@ final class JoinStep {
             }
             reply.accept(NOT_JOINED);
         };
-        return new HttpRouter(Map.of(AutopilotEndpoints.REPORT, AutopilotEndpoints.report(joiner::report), "/", others));
+        return new HttpRouter(
+                Map.of(AutopilotEndpoints.REPORT, AutopilotEndpoints.report(joiner::report), "/", others));
     }
 
     private static HttpRouter probeRoutes() {

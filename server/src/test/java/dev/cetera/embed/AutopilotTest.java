@@ -87,7 +87,8 @@ class AutopilotTest {
         <T> T call(Function<ManagedChannel, T> call) throws Exception {
             var cetera = started.get(SOON.toSeconds(), TimeUnit.SECONDS);
             cetera.awaitServing(SOON.toMillis());
-            var channel = NettyChannelBuilder.forAddress(cetera.clientAddresses().getFirst())
+            var channel = NettyChannelBuilder.forAddress(
+                            cetera.clientAddresses().getFirst())
                     .usePlaintext()
                     .build();
             try {
@@ -98,7 +99,8 @@ class AutopilotTest {
         }
 
         ClusterStatusResponse status() throws Exception {
-            return call(channel -> ClusterStatusGrpc.newBlockingStub(channel).get(ClusterStatusRequest.getDefaultInstance()));
+            return call(channel ->
+                    ClusterStatusGrpc.newBlockingStub(channel).get(ClusterStatusRequest.getDefaultInstance()));
         }
 
         void awaitHealthyVoters(int count) {
@@ -113,11 +115,13 @@ class AutopilotTest {
         }
 
         void put() throws Exception {
-            call(channel -> KVGrpc.newBlockingStub(channel).put(PutRequest.newBuilder().setKey(KEY).build()));
+            call(channel -> KVGrpc.newBlockingStub(channel)
+                    .put(PutRequest.newBuilder().setKey(KEY).build()));
         }
 
         long keys() throws Exception {
-            return call(channel -> KVGrpc.newBlockingStub(channel).range(RangeRequest.newBuilder().setKey(KEY).build()))
+            return call(channel -> KVGrpc.newBlockingStub(channel)
+                            .range(RangeRequest.newBuilder().setKey(KEY).build()))
                     .getCount();
         }
 

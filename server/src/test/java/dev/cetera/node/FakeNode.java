@@ -526,7 +526,10 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public MemberReport report() {
-        return MemberReport.newBuilder().setState(MemberReport.State.RUNNING).setID(memberId()).build();
+        return MemberReport.newBuilder()
+                .setState(MemberReport.State.RUNNING)
+                .setID(memberId())
+                .build();
     }
 
     @Override

@@ -76,7 +76,8 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         var excluded = request.parameters("exclude");
         var selected = checks.stream()
                 .filter(check -> single || !excluded.contains(check.toString()))
-                .filter(check -> single || check != Check.NON_LEARNER
+                .filter(check -> single
+                        || check != Check.NON_LEARNER
                         || Feature.NON_LEARNER_CHECK.in(node.release())
                         || node.report().getAutopilot())
                 .toList();

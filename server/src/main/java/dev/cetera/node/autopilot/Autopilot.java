@@ -104,7 +104,10 @@ public final class Autopilot {
             var response = lastPlan.responses().get(request.getID());
             if (!refusal.isEmpty()) {
                 LOG.warning("refused the join request of " + Log.shown(request.getName()) + ": " + refusal);
-                response = JoinResponse.newBuilder().setRefused(true).setReason(refusal).build();
+                response = JoinResponse.newBuilder()
+                        .setRefused(true)
+                        .setReason(refusal)
+                        .build();
             } else if (response == null) {
                 nextRoundNanos = engine.time().nanos();
                 response = JoinResponse.getDefaultInstance();
@@ -192,7 +195,8 @@ public final class Autopilot {
 
     private CompletableFuture<?> reconfigure(AutopilotAction action, String text, LongFunction<ConfChange> change) {
         action.record(engine.meters(), text);
-        return CompletableFutures.<ConfChangeResult>of(callback -> engine.proposer().reconfigure(change, callback))
+        return CompletableFutures.<ConfChangeResult>of(
+                        callback -> engine.proposer().reconfigure(change, callback))
                 .thenAccept(result -> {
                     if (result instanceof ConfChangeResult.Refused(var why)) {
                         LOG.warning("the cluster rejected the step of autopilot: " + why);

@@ -89,12 +89,13 @@ final class HashCheck {
         }
         return ownHash(at)
                 .thenCompose(own -> CompletableFutures.all(peers.stream()
-                                .map(peer -> engine.peers()
-                                        .hashKv(peer, at)
-                                        .handle((hash, _) -> Optional.ofNullable(hash)))
+                                .map(peer ->
+                                        engine.peers().hashKv(peer, at).handle((hash, _) -> Optional.ofNullable(hash)))
                                 .toList())
                         .thenApply(responses -> verdict(
-                                own, responses.stream().flatMap(Optional::stream).toList(), voters.size())));
+                                own,
+                                responses.stream().flatMap(Optional::stream).toList(),
+                                voters.size())));
     }
 
     private CompletableFuture<KvHash> ownHash(long at) {

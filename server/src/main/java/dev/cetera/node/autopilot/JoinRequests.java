@@ -97,7 +97,9 @@ final class JoinRequests {
         if (earlier == null && pending.size() >= MAX_CANDIDATES) {
             return false;
         }
-        boolean same = earlier != null && earlier.name().equals(request.getName()) && earlier.peerUrls().equals(urls);
+        boolean same = earlier != null
+                && earlier.name().equals(request.getName())
+                && earlier.peerUrls().equals(urls);
         pending.put(
                 request.getID(),
                 new Pending(request.getName(), urls, earlier != null && same ? earlier.firstNanos() : now, now));

@@ -90,7 +90,8 @@ public final class Observer {
     private CompletableFuture<Candidate> confirm(Candidate candidate) {
         return engine.peers()
                 .report(candidate.peerUrls().getFirst())
-                .handle((report, failed) -> candidate.withConfirmed(failed == null && report.getID() == candidate.id()));
+                .handle((report, failed) ->
+                        candidate.withConfirmed(failed == null && report.getID() == candidate.id()));
     }
 
     private long learnerLimit() {

@@ -56,7 +56,8 @@ final class Planner {
                 : "waiting for a quorum of " + Observation.quorum(voters) + " of the " + voters + " voters; "
                         + cluster.voters().stream()
                                 .filter(voter -> !voter.isHealthy())
-                                .map(voter -> voter + " is " + voter.health().name().toLowerCase(Locale.ROOT))
+                                .map(voter ->
+                                        voter + " is " + voter.health().name().toLowerCase(Locale.ROOT))
                                 .collect(Collectors.joining(", "))
                         + ". Start them with their data. If that is lost, start one surviving member once with"
                         + " --force-new-cluster; 'ceteractl doctor --data-dir' chooses it";
@@ -84,7 +85,10 @@ final class Planner {
         if (refusal != null) {
             responses.put(
                     candidate.id(),
-                    JoinResponse.newBuilder().setRefused(true).setReason(refusal).build());
+                    JoinResponse.newBuilder()
+                            .setRefused(true)
+                            .setReason(refusal)
+                            .build());
             return;
         }
         var obstacle = obstacle(candidate, former);
@@ -134,8 +138,8 @@ final class Planner {
         return "waiting for the promotion of learner " + learner + " before " + candidate + " joins"
                 + (learner.hasAutopilot()
                         ? ""
-                        : "; if it is gone or must not vote, run 'ceteractl cluster leave " + MemberId.text(learner.id())
-                                + "'");
+                        : "; if it is gone or must not vote, run 'ceteractl cluster leave "
+                                + MemberId.text(learner.id()) + "'");
     }
 
     /// A new voter counts towards the size of the quorum at once, but acknowledges nothing until it has caught up.
@@ -152,18 +156,21 @@ final class Planner {
         // Removing a member that is being replaced lowers the size of the quorum, which may unblock another candidate.
         return others.size() < cluster.members().size() && others.stream().anyMatch(this::isBeingReplaced)
                 ? null
-                : "waiting for more healthy voters before " + candidate + " joins, because the quorum would depend on it";
+                : "waiting for more healthy voters before " + candidate
+                        + " joins, because the quorum would depend on it";
     }
 
     private boolean isBeingReplaced(ObservedMember member) {
         return member.report() == null
                 && cluster.candidates().stream()
-                        .anyMatch(candidate -> candidate.id() != member.id() && candidate.occupiesUrlOf(member.member()));
+                        .anyMatch(
+                                candidate -> candidate.id() != member.id() && candidate.occupiesUrlOf(member.member()));
     }
 
     private static Plan.Step removal(ObservedMember former, Candidate candidate) {
         return new Plan.Remove(
-                former.id(), "removing member " + former + ", because " + candidate + " has lost its data and replaces it");
+                former.id(),
+                "removing member " + former + ", because " + candidate + " has lost its data and replaces it");
     }
 
     private Plan.Step addition(Candidate candidate) {
@@ -175,14 +182,16 @@ final class Planner {
     }
 
     private void respond(Candidate candidate, String reason) {
-        responses.put(candidate.id(), JoinResponse.newBuilder().setReason(reason).build());
+        responses.put(
+                candidate.id(), JoinResponse.newBuilder().setReason(reason).build());
     }
 
     // Repair
 
     /// A diverged member is not healthy, so the quorum that this plan requires consists of the others.
     private void planOwnRepair() {
-        var diverged = cluster.where(member -> member.hasAutopilot() && member.health() == MemberStatus.Health.DIVERGED);
+        var diverged =
+                cluster.where(member -> member.hasAutopilot() && member.health() == MemberStatus.Health.DIVERGED);
         if (diverged.isEmpty()) {
             return;
         }

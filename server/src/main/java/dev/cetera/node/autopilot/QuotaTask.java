@@ -109,7 +109,8 @@ final class QuotaTask {
                 "compacting the history up to revision " + revision + ", because " + usage.bytesInUse()
                         + " bytes of the quota of " + usage.quotaBytes() + " are in use");
         var request = InternalRaftRequest.newBuilder()
-                .setCompaction(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
+                .setCompaction(
+                        CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
         finish(
                 CompletableFutures.<Outcome<? extends Message>>of(
                                 callback -> engine.proposer().propose(request, callback))

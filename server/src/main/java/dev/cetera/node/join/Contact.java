@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param report null if the query failed
 /// @param cluster its cluster, or null if it is not running
 /// @param failure why the query failed, or empty
-record Contact(String url, @Nullable MemberReport report, @Nullable Cluster cluster, String failure) {
+record Contact(
+        String url, @Nullable MemberReport report, @Nullable Cluster cluster, String failure) {
     /// A cluster as one running member describes it.
     record Cluster(PeerClient.ClusterView view, PeerClient.Versions versions) {}
 
@@ -26,7 +27,8 @@ record Contact(String url, @Nullable MemberReport report, @Nullable Cluster clus
                 .thenCompose(report -> report.getState() == MemberReport.State.RUNNING
                         ? client.members(url)
                                 .thenCompose(view -> client.versions(Member.of(0, List.of(url), ""))
-                                        .thenApply(versions -> new Contact(url, report, new Cluster(view, versions), "")))
+                                        .thenApply(
+                                                versions -> new Contact(url, report, new Cluster(view, versions), "")))
                         : CompletableFuture.completedFuture(new Contact(url, report, null, "")))
                 .exceptionally(failed -> new Contact(
                         url, null, null, String.valueOf(PeerException.of(failed).getMessage())));

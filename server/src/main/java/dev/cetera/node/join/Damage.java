@@ -18,7 +18,8 @@ public final class Damage {
 
     private Damage() {}
 
-    /// Returns whether a failure shows that the WAL, a snapshot or the backend is damaged or differs from the cluster's.
+    /// Returns whether a failure shows that the WAL, a snapshot or the backend is damaged or differs from the
+    /// cluster's.
     /// That excludes I/O errors, which a new directory would have too, and the key index, which a restart rebuilds.
     public static boolean causes(Throwable failure, MemberConfig config) {
         for (var cause = failure; cause != null; cause = cause.getCause()) {
@@ -34,7 +35,8 @@ public final class Damage {
 
     /// Records the damage that has stopped a running member, so that its next start replaces it.
     public static void record(Disk disk, MemberConfig config, String reason, List<Member> members) throws IOException {
-        var urls = members.stream().flatMap(member -> member.peerUrls().stream()).toList();
+        var urls =
+                members.stream().flatMap(member -> member.peerUrls().stream()).toList();
         new AutopilotFile(0, reason, urls, List.of()).write(disk, config.memberDir());
     }
 

@@ -94,7 +94,11 @@ record JoinPlanner(
                 return new Start(self.getID(), cluster.view(), release);
             }
         }
-        if (clusters.stream().map(cluster -> cluster.view().clusterId()).distinct().count() > 1) {
+        if (clusters.stream()
+                        .map(cluster -> cluster.view().clusterId())
+                        .distinct()
+                        .count()
+                > 1) {
             return new Wait("waiting until only one cluster responds: " + running);
         }
         var namesakes = where(contact -> contact.cluster() != null
@@ -113,7 +117,9 @@ record JoinPlanner(
                 admitting.stream().map(Contact::url).toList(),
                 admitting.getFirst().members(),
                 release,
-                admitting.stream().anyMatch(contact -> contact.report() != null && contact.report().getLeader() != 0));
+                admitting.stream()
+                        .anyMatch(contact ->
+                                contact.report() != null && contact.report().getLeader() != 0));
     }
 
     /// Returns the cluster version or, while that is undecided, the lowest release of the members.
@@ -127,7 +133,9 @@ record JoinPlanner(
             }
             Stream.ofNullable(Version.parse(cluster.versions().server())).forEach(releases::add);
         }
-        return decided != null || releases.isEmpty() ? decided : VersionPolicy.lowest(releases).withoutPatch();
+        return decided != null || releases.isEmpty()
+                ? decided
+                : VersionPolicy.lowest(releases).withoutPatch();
     }
 
     /// Handles a cluster in which no responding member runs autopilot. An ID from `member add` is used only if every
@@ -145,7 +153,8 @@ record JoinPlanner(
             boolean neverPublished = contacts.stream()
                     .filter(contact -> contact.cluster() != null)
                     .allMatch(contact -> contact.members().stream()
-                            .anyMatch(member -> member.id() == id && member.clientUrls().isEmpty()));
+                            .anyMatch(member ->
+                                    member.id() == id && member.clientUrls().isEmpty()));
             if (allResponded && neverPublished) {
                 return new Start(id, view, release);
             }
@@ -165,8 +174,9 @@ record JoinPlanner(
                         + " to report that it is empty: " + contacts);
             }
             if (!report.getName().equals(name) || !report.getInitialCluster().equals(self.getInitialCluster())) {
-                return new Wait("waiting for the member at " + Log.shown(cluster.urls(name).getFirst())
-                        + " to have the name " + Log.shown(name) + ", the same --initial-cluster and the state new");
+                return new Wait("waiting for the member at "
+                        + Log.shown(cluster.urls(name).getFirst()) + " to have the name " + Log.shown(name)
+                        + ", the same --initial-cluster and the state new");
             }
             members.add(Member.of(report.getID(), cluster.urls(name), name));
         }
@@ -176,7 +186,8 @@ record JoinPlanner(
                 .filter(url -> !peerUrls.contains(url))
                 .toList();
         for (var url : known) {
-            if (where(contact -> contact.url().equals(url) && contact.is(MemberReport.State.EMPTY)).isEmpty()) {
+            if (where(contact -> contact.url().equals(url) && contact.is(MemberReport.State.EMPTY))
+                    .isEmpty()) {
                 return new Wait("waiting for " + Log.shown(url) + ", which belonged to a running cluster, to respond");
             }
         }
@@ -184,8 +195,8 @@ record JoinPlanner(
             return new Wait("waiting for a running member, because a cluster has existed: " + contacts);
         }
         if (!cluster.names().getFirst().equals(self.getName())) {
-            return new Wait("waiting for initial member " + Log.shown(cluster.names().getFirst())
-                    + " to bootstrap the cluster");
+            return new Wait("waiting for initial member "
+                    + Log.shown(cluster.names().getFirst()) + " to bootstrap the cluster");
         }
         if (!listened) {
             return new Wait("waiting to see whether a running cluster knows this member");

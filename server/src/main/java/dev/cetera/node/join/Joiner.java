@@ -181,7 +181,8 @@ public final class Joiner {
     public CompletableFuture<Boolean> attempt(PeerClient client, Executor blocking) {
         // Evaluated first, so that the queries cover every member that dialed this one during that time.
         boolean listened = environment.time().nanos() - startNanos >= LISTEN_ELECTIONS * config.electionNanos();
-        var queries = contactUrls().stream().map(url -> Contact.query(client, url)).toList();
+        var queries =
+                contactUrls().stream().map(url -> Contact.query(client, url)).toList();
         return CompletableFutures.all(queries)
                 .thenComposeAsync(
                         contacts -> {
@@ -204,15 +205,16 @@ public final class Joiner {
         return urls;
     }
 
-    private CompletableFuture<Boolean> act(List<Contact> responses, boolean listened, PeerClient client, Executor blocking)
-            throws IOException {
+    private CompletableFuture<Boolean> act(
+            List<Contact> responses, boolean listened, PeerClient client, Executor blocking) throws IOException {
         // A name in --join may resolve to this member itself.
         var contacts = responses.stream()
                 .filter(contact -> contact.report() == null || contact.report().getID() != id)
                 .toList();
         contacts.forEach(contact -> learn(contact.knownPeerUrls()));
         store(List.of(), false);
-        var planner = new JoinPlanner(report(), config.peerUrls(), mayBootstrap ? configured : null, contacts, listened);
+        var planner =
+                new JoinPlanner(report(), config.peerUrls(), mayBootstrap ? configured : null, contacts, listened);
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
             case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
@@ -256,7 +258,8 @@ public final class Joiner {
                                 }
                             }
                             responses.stream()
-                                    .filter(response -> !response.getRefused() && !response.getReason().isEmpty())
+                                    .filter(response -> !response.getRefused()
+                                            && !response.getReason().isEmpty())
                                     .findFirst()
                                     .ifPresent(response -> logStatus("asked to join; the cluster reports: "
                                             + response.getReason().replaceAll("\\p{Cntrl}", ".")));
@@ -279,7 +282,8 @@ public final class Joiner {
     private void bootstrap(InitialCluster.Resolved cluster) throws IOException {
         AutopilotAction.BOOTSTRAP.record(
                 environment.metrics(),
-                "bootstrapping cluster " + MemberId.text(cluster.clusterId()) + ", because all initial members are empty");
+                "bootstrapping cluster " + MemberId.text(cluster.clusterId())
+                        + ", because all initial members are empty");
         directory.bootstrap(id, cluster);
         finish(List.of());
     }

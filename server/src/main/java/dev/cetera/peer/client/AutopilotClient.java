@@ -34,7 +34,8 @@ final class AutopilotClient {
     CompletableFuture<MemberReport> report(String url) {
         return http.ask(new PeerHttpClient.Call(
                         HttpMethod.GET, url, "/members/report", "", ByteString.EMPTY, 0, MAX_RESPONSE, TIMEOUT_NANOS))
-                .thenApply(response -> response.status() == 404 ? RUNNING : parse(url, response, MemberReport.parser()));
+                .thenApply(
+                        response -> response.status() == 404 ? RUNNING : parse(url, response, MemberReport.parser()));
     }
 
     CompletableFuture<MemberReport> report(Member member) {
@@ -51,7 +52,8 @@ final class AutopilotClient {
         long quota = metrics.value("etcd_server_quota_backend_bytes").orElse(0);
         return report.setAppliedIndex(
                         metrics.value("etcd_server_proposals_applied_total").orElse(0))
-                .setBackendBytes(metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(Long.MAX_VALUE))
+                .setBackendBytes(
+                        metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(Long.MAX_VALUE))
                 .setQuotaBytes(quota < 0 ? Long.MAX_VALUE : quota);
     }
 

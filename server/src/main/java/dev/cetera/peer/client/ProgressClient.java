@@ -68,11 +68,13 @@ final class ProgressClient implements AutoCloseable {
                 0,
                 url -> {
                     try {
-                        return clientPort().ask(call(HttpMethod.GET, url, "/metrics", "")).thenApply(response -> {
-                            var metrics = MemberMetrics.parse(body(response), "etcd_");
-                            requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
-                            return metrics;
-                        });
+                        return clientPort()
+                                .ask(call(HttpMethod.GET, url, "/metrics", ""))
+                                .thenApply(response -> {
+                                    var metrics = MemberMetrics.parse(body(response), "etcd_");
+                                    requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
+                                    return metrics;
+                                });
                     } catch (Exception failed) {
                         return CompletableFuture.failedFuture(failed);
                     }

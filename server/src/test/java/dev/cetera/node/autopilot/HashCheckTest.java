@@ -11,7 +11,10 @@ class HashCheckTest {
     private static final KvHash OWN = new KvHash(1, 10, 5);
 
     private static HashKVResponse peer(int hash, long compactRevision) {
-        return HashKVResponse.newBuilder().setHash(hash).setCompactRevision(compactRevision).build();
+        return HashKVResponse.newBuilder()
+                .setHash(hash)
+                .setCompactRevision(compactRevision)
+                .build();
     }
 
     @Test

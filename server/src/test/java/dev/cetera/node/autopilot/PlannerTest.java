@@ -62,13 +62,16 @@ class PlannerTest {
     void aWipedMemberIsRemovedAndThenAddedAsALearner() {
         members.set(2, down(3));
         request(30, "m3", 3, false);
-        assertThat(plan().step()).isInstanceOfSatisfying(Plan.Remove.class, step -> assertThat(step.member()).isEqualTo(3));
+        assertThat(plan().step())
+                .isInstanceOfSatisfying(
+                        Plan.Remove.class, step -> assertThat(step.member()).isEqualTo(3));
 
         members.removeLast();
         assertThat(plan().step())
                 .isInstanceOfSatisfying(
                         Plan.Add.class,
-                        step -> assertThat(step.member()).isEqualTo(new Member(30, List.of(url(3)), "", List.of(), true)));
+                        step -> assertThat(step.member())
+                                .isEqualTo(new Member(30, List.of(url(3)), "", List.of(), true)));
     }
 
     @Test
@@ -133,7 +136,9 @@ class PlannerTest {
         learnerLimit = 0;
         request(40, "m4", 4, true);
         assertThat(plan().step())
-                .isInstanceOfSatisfying(Plan.Add.class, step -> assertThat(step.member().learner()).isFalse());
+                .isInstanceOfSatisfying(
+                        Plan.Add.class,
+                        step -> assertThat(step.member().learner()).isFalse());
 
         members.set(2, down(3));
         assertThat(plan().step()).isNull();
@@ -173,7 +178,8 @@ class PlannerTest {
 
         alarms.add(alarms.getFirst().toBuilder().setMemberID(9).build());
         assertThat(plan().step())
-                .isInstanceOfSatisfying(Plan.Disarm.class, step -> assertThat(step.alarm()).isEqualTo(alarms.getLast()));
+                .isInstanceOfSatisfying(
+                        Plan.Disarm.class, step -> assertThat(step.alarm()).isEqualTo(alarms.getLast()));
     }
 
     @Test

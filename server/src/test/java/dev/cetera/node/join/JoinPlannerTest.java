@@ -35,7 +35,8 @@ class JoinPlannerTest {
     }
 
     private static Contact running(String name, boolean autopilot, Member... members) {
-        var report = MemberReport.newBuilder().setState(MemberReport.State.RUNNING).setAutopilot(autopilot);
+        var report =
+                MemberReport.newBuilder().setState(MemberReport.State.RUNNING).setAutopilot(autopilot);
         var cluster = new Contact.Cluster(
                 new PeerClient.ClusterView(7, List.of(members)), new PeerClient.Versions("3.7.1", "3.6.0"));
         return new Contact(url(name), report.build(), cluster, "");
@@ -45,9 +46,14 @@ class JoinPlannerTest {
         return new Member(id, List.of(url(name)), name, published ? List.of("http://client") : List.of(), false);
     }
 
-    private static JoinPlanner.Decision decide(MemberReport.Builder self, Contact... contacts) throws BadClusterException {
+    private static JoinPlanner.Decision decide(MemberReport.Builder self, Contact... contacts)
+            throws BadClusterException {
         return new JoinPlanner(
-                        self.build(), List.of(url(self.getName())), InitialCluster.parse(INITIAL), List.of(contacts), true)
+                        self.build(),
+                        List.of(url(self.getName())),
+                        InitialCluster.parse(INITIAL),
+                        List.of(contacts),
+                        true)
                 .decide();
     }
 
@@ -56,7 +62,9 @@ class JoinPlannerTest {
         assertThat(decide(empty("a"), waiting(empty("b")), waiting(empty("c"))))
                 .isInstanceOfSatisfying(
                         JoinPlanner.Bootstrap.class,
-                        plan -> assertThat(plan.cluster().members()).extracting(Member::id).containsExactly(97L, 98L, 99L));
+                        plan -> assertThat(plan.cluster().members())
+                                .extracting(Member::id)
+                                .containsExactly(97L, 98L, 99L));
         assertThat(decide(empty("b"), waiting(empty("a")), waiting(empty("c")))).isInstanceOf(JoinPlanner.Wait.class);
     }
 
@@ -88,7 +96,8 @@ class JoinPlannerTest {
         var b = member(2, "b", true);
         var added = member(1, "a", false);
         assertThat(decide(empty("a"), running("b", false, added, b)))
-                .isInstanceOfSatisfying(JoinPlanner.Start.class, plan -> assertThat(plan.id()).isEqualTo(1));
+                .isInstanceOfSatisfying(
+                        JoinPlanner.Start.class, plan -> assertThat(plan.id()).isEqualTo(1));
         assertThat(decide(empty("a"), running("b", false, member(1, "a", true), b)))
                 .isInstanceOf(JoinPlanner.Wait.class);
         assertThat(decide(empty("a"), running("b", false, added, b, member(3, "c", true)), down("c")))
