@@ -106,6 +106,13 @@ downgrade-check-time: 5000000000
 strict-reconfig-check: true
 # Refuse to join with an empty data directory under the ID of a member that has run before.
 strict-join-check: false
+# Join, replace and promote members, and stay below the quota, automatically.
+autopilot: false
+# Comma-separated peer URLs of the cluster to join. Needs autopilot; ignored when the member has data.
+# join: http://10.0.0.1:2380,http://10.0.0.2:2380
+# User with the role root, to join a cluster with authentication but without peer certificates.
+# join-user: root
+# join-password: ""
 # History to keep, always quoted; "0" keeps all. In periodic mode, "24" is hours and "90m" is a duration. In revision mode,
 # "1000" is a number of revisions.
 auto-compaction-retention: "0"
