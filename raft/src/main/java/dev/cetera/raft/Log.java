@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// The in-memory raft log: the entries since the last compaction, and the committed, applying and applied indexes.
@@ -65,7 +66,16 @@ final class Log {
         }
         this.applied = Math.max(applied, base);
         this.applying = this.applied;
-        this.committed = Math.max(Math.max(committed, knownCommitted), this.applied);
+        this.committed = Math.max(Math.max(committed, endsInBootstrap() ? 0 : knownCommitted), this.applied);
+    }
+
+    /// Returns whether the log holds nothing but the configuration changes that bootstrap the cluster. Some may be
+    /// missing, and the others would add up to a configuration that never existed, perhaps of this member alone.
+    private boolean endsInBootstrap() {
+        return base == 0
+                && size > 0
+                && lastConfChange >= size
+                && LongStream.rangeClosed(1, size).allMatch(index -> at(index).type() != EntryType.NORMAL);
     }
 
     long base() {
@@ -286,11 +296,14 @@ final class Log {
         return sum;
     }
 
-    /// Advances the commit index to `index`. The commit index never decreases.
+    /// Advances the commit index to `index`, unless the log ends in the bootstrap entries. It never decreases.
     void commitTo(long index) {
         if (index > lastIndex()) {
             throw new IllegalStateException("tocommit(" + index + ") is out of range [lastIndex(" + lastIndex()
                     + ")]. Was the raft log corrupted, truncated, or lost?");
+        }
+        if (endsInBootstrap()) {
+            return;
         }
         committed = Math.max(committed, index);
     }

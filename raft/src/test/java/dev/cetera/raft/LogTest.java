@@ -24,6 +24,26 @@ final class LogTest {
     }
 
     @Test
+    void bootstrapEntriesAreCommittedOnlyWhenAnotherEntryFollowsThem() {
+        var bootstrap = LongStream.rangeClosed(1, 3)
+                .mapToObj(index -> new Entry(1, index, EntryType.CONF_CHANGE, new byte[0]))
+                .toList();
+        var log = new Log(SnapshotMeta.NONE, bootstrap.subList(0, 2), 0, 0);
+        assertThat(log.committed()).as("after a torn write").isZero();
+
+        log.append(bootstrap.getLast());
+        log.commitTo(3);
+        assertThat(log.committed()).isZero();
+
+        log.append(entry(2, 4));
+        log.commitTo(3);
+        assertThat(log.committed()).isEqualTo(3);
+        assertThat(new Log(SnapshotMeta.NONE, bootstrap, 3, 0).committed())
+                .as("the member that wrote them")
+                .isEqualTo(3);
+    }
+
+    @Test
     void whatASnapshotMakesDispensableAgreesWithTheObviousVersion() {
         for (long seed : Seeds.range(0, 500)) {
             var random = new Random(seed);
