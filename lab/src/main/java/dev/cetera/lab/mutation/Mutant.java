@@ -126,6 +126,20 @@ final class Mutant {
         }
     }
 
+    /// Simulates a cluster with `--autopilot`.
+    ///
+    /// @throws AssertionError if an invariant is violated
+    void simulateAutopilot(long seed, int members) {
+        try {
+            var _ = entry("dev.cetera.lab.sim.AutopilotSimulation", long.class, int.class)
+                    .invoke(seed, members);
+        } catch (RuntimeException | Error broken) {
+            throw broken;
+        } catch (Throwable unexpected) {
+            throw new IllegalStateException(unexpected);
+        }
+    }
+
     private MethodHandle entry(String name, Class<?>... parameters) throws ReflectiveOperationException {
         var type = classes.loadClass(name);
         var method = type.getMethod("run", parameters);

@@ -25,8 +25,11 @@ public final class Mutations {
     /// The area of the mutations that reproduce past etcd bugs.
     public static final String HISTORIC = "historic";
 
+    /// The area of the mutations that run in the simulation of autopilot.
+    static final String AUTOPILOT = "autopilot";
+
     private static final List<String> AREAS =
-            List.of(HISTORIC, "raft", "log", "bolt", "store", "index", "lease", "watch", "node", "auth");
+            List.of(HISTORIC, "raft", "log", "bolt", "store", "index", "lease", "watch", "node", "auth", AUTOPILOT);
 
     private static final String SUFFIX = ".diffs";
 

@@ -6,6 +6,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -44,8 +45,9 @@ public final class Trial {
         }
     }
 
-    private final Mutant mutant;
-    private final int members;
+    /// Runs the simulation with a seed.
+    private final IntConsumer simulation;
+
     private final int seeds;
     private final Pattern noticedBy;
 
@@ -61,9 +63,8 @@ public final class Trial {
     @GuardedBy("this")
     private int first = Integer.MAX_VALUE;
 
-    private Trial(Mutant mutant, int members, int seeds, Pattern noticedBy) {
-        this.mutant = mutant;
-        this.members = members;
+    private Trial(IntConsumer simulation, int seeds, Pattern noticedBy) {
+        this.simulation = simulation;
         this.seeds = seeds;
         this.noticedBy = noticedBy;
     }
@@ -73,18 +74,23 @@ public final class Trial {
     /// @param seeds the maximum number of seeds
     /// @throws MutationException if the mutation does not apply or compile
     public static Result of(Mutation mutation, int seeds) throws InterruptedException {
-        return run(mutation.edits(), mutation.members(), seeds, mutation.noticedBy());
+        var mutant = Mutant.of(mutation.edits());
+        int members = mutation.members();
+        IntConsumer simulation = mutation.area().equals(Mutations.AUTOPILOT)
+                ? seed -> mutant.simulateAutopilot(seed, members)
+                : seed -> mutant.simulate(seed, members);
+        return run(simulation, seeds, mutation.noticedBy());
     }
 
     /// Runs a trial of the unmutated product, in which no seed should fail.
     public static Result unchanged(int members, int seeds) throws InterruptedException {
-        return run(List.of(), members, seeds, Pattern.compile(""));
+        var product = Mutant.of(List.of());
+        return run(seed -> product.simulate(seed, members), seeds, Pattern.compile(""));
     }
 
-    private static Result run(List<Mutation.Edit> edits, int members, int seeds, Pattern noticedBy)
-            throws InterruptedException {
+    private static Result run(IntConsumer simulation, int seeds, Pattern noticedBy) throws InterruptedException {
         long began = System.nanoTime();
-        var trial = new Trial(Mutant.of(edits), members, seeds, noticedBy);
+        var trial = new Trial(simulation, seeds, noticedBy);
         for (int i = Runtime.getRuntime().availableProcessors(); i > 0; i--) {
             trial.startWorker();
         }
@@ -108,7 +114,7 @@ public final class Trial {
 
     private @Nullable String runSeed(int seed) {
         try {
-            mutant.simulate(seed, members);
+            simulation.accept(seed);
             return null;
         } catch (AssertionError noticed) {
             // The cause omits the replay instructions and the trace.

@@ -4,12 +4,14 @@ import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.join.Joiner;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.runtime.CorruptionCheck;
 import dev.cetera.node.spi.MemberConfig;
@@ -69,7 +71,7 @@ final class Host implements SimChannel.Target {
 
     private static final List<String> UNREADABLE = List.of(".wal", ".snap", "db");
     private static final Stage[] STAGES = Stage.values();
-    private static final int WAL_SEGMENT_BYTES = 6_000;
+    static final int WAL_SEGMENT_BYTES = 6_000;
 
     /// What a host needs from the surrounding simulation.
     interface Environment {
@@ -92,6 +94,11 @@ final class Host implements SimChannel.Target {
 
         /// Called when the member has detected disk corruption and will never start again.
         void lost(Host host);
+
+        /// Returns whether the failure is damage that the member's next start repairs.
+        default boolean repairs(Host host, Throwable failure) {
+            return false;
+        }
 
         /// Counts an event of the key index.
         void indexEvent(String event);
@@ -117,8 +124,12 @@ final class Host implements SimChannel.Target {
     private final UnaryOperator<FakeDisk> diskDecorator;
     private final SimLimits simLimits;
     private final BitFlips bitFlips;
-    private final IndexChecks indexChecks;
-    private final IndexFaults indexFaults = new IndexFaults();
+    private IndexChecks indexChecks;
+    private IndexFaults indexFaults = new IndexFaults();
+
+    /// Set while the process waits to join a cluster.
+    private @Nullable Joiner joiner;
+
     private @Nullable SimServices simServices;
     private TokenProvider tokenProvider = TokenProvider.none();
 
@@ -163,6 +174,7 @@ final class Host implements SimChannel.Target {
     private @Nullable Path corruptIndexFile;
 
     private long memberId;
+    private long clusterId;
 
     /// Whether the member has been leader since it started.
     private boolean led;
@@ -201,7 +213,7 @@ final class Host implements SimChannel.Target {
         this.trace = trace;
         this.random = random;
         this.disk = diskDecorator.apply(new FakeDisk(random.nextLong()));
-        if (simLimits.smallPages()) {
+        if (simLimits.smallPages() && !config().settings().get(MemberSetting.AUTOPILOT)) {
             SimLimits.putSmallPages(disk);
         }
     }
@@ -248,6 +260,21 @@ final class Host implements SimChannel.Target {
     /// Returns the member ID as of the last successful start, or 0 before that.
     long memberId() {
         return memberId;
+    }
+
+    /// Returns the cluster ID as of the last successful start, or 0 before that.
+    long clusterId() {
+        return clusterId;
+    }
+
+    /// Returns whether the process runs, either as a member or while it waits to join.
+    boolean isRunning() {
+        return engine != null || joiner != null;
+    }
+
+    @Nullable
+    Joiner joiner() {
+        return joiner;
     }
 
     boolean isPublished() {
@@ -330,8 +357,24 @@ final class Host implements SimChannel.Target {
         config = other;
     }
 
-    private MemberConfig config() {
+    MemberConfig config() {
         return config.apply(clientUrl());
+    }
+
+    /// Starts a process that waits to join a cluster. It can be paused and stopped like a member.
+    void startJoining(Joiner waiting) {
+        life++;
+        pausedUntil = 0;
+        joiner = waiting;
+        // From now on it may replace the directory.
+        corruptFile = null;
+        indexChecks = new IndexChecks(name, environment::indexEvent);
+        indexFaults = new IndexFaults();
+    }
+
+    /// Ends the wait; the member can then start.
+    void joined() {
+        joiner = null;
     }
 
     /// Starts the member, unless it is running or has stopped for good.
@@ -382,7 +425,9 @@ final class Host implements SimChannel.Target {
         try {
             opened = Engine.open(new StepDisk(observedDisk), config(), feed, nodeEnvironment);
         } catch (SimulatedCrash | IOException refused) {
-            if (corruptFile != null && !isInjected(refused)) {
+            if (!isInjected(refused) && environment.repairs(this, refused)) {
+                kill();
+            } else if (corruptFile != null && !isInjected(refused)) {
                 handleCorruptStart(refused, corruptFile);
             } else {
                 stopped(refused);
@@ -398,12 +443,17 @@ final class Host implements SimChannel.Target {
         indexFaults.remember(disk);
         engine = opened;
         memberId = opened.memberId();
+        clusterId = opened.clusterId();
         simServices = SimServices.of(opened, feed, simLimits, clock, new Executors(incarnation));
         log = new LogView(disk, LOG, logListener);
         every(TICK, Engine::tick);
         every(COMMIT, Engine::commit);
         every(SWEEP, Engine::sweep);
         every(PURGE, Engine::purge);
+        var autopilot = desk().autopilot();
+        if (autopilot != null) {
+            every(TICK, _ -> autopilot.tick());
+        }
         long checkNanos = config().clustering().checkIntervalNanos();
         if (checkNanos > 0) {
             var check = CorruptionCheck.of(opened, serving().longWork());
@@ -504,8 +554,16 @@ final class Host implements SimChannel.Target {
         end();
     }
 
+    /// Stops the process and replaces its disk with an empty one.
+    void loseDisk() {
+        trace.add(name, "loses its disk");
+        disk = diskDecorator.apply(new FakeDisk(random.nextLong()));
+        end();
+    }
+
     private void end() {
         engine = null;
+        joiner = null;
         simServices = null;
         log = null;
         life++;
@@ -571,13 +629,13 @@ final class Host implements SimChannel.Target {
     }
 
     /// Handles a stop, which is legitimate only after a disk fault, a power loss or a rejected join.
-    private void stopped(Throwable why) {
+    void stopped(Throwable why) {
         trace.add(name, "stops:", String.valueOf(why.getMessage()));
         boolean joins = config().clustering().beginning() == Clustering.Beginning.JOIN;
         boolean expected = isInjected(why) || (why instanceof StartException && joins) || disk.operations() >= faultAt;
         if (corruptIndexFile != null && IndexFaults.reports(why, corruptIndexFile)) {
             environment.indexEvent("stop at a flipped bit");
-        } else if (!expected) {
+        } else if (!expected && !environment.repairs(this, why)) {
             var broken = environment.broken(name + " stops, and its disk is well: " + why);
             broken.initCause(why);
             throw broken;
@@ -779,7 +837,7 @@ final class Host implements SimChannel.Target {
         unreadable = null;
         liftCapacityLimit();
         indexChecks.disk().onNewFile(0, () -> {});
-        if (engine != null && (faultAt != Long.MAX_VALUE || corruptIndexFile != null)) {
+        if (isRunning() && (faultAt != Long.MAX_VALUE || corruptIndexFile != null)) {
             kill(); // restart with a disk that has no pending fault
         }
         pausedUntil = Math.min(pausedUntil, eventQueue.now());
@@ -804,7 +862,7 @@ final class Host implements SimChannel.Target {
                 delayNanos,
                 () -> happen(incarnation, () -> {
                     what.happen();
-                    if (incarnation == life) {
+                    if (incarnation == life && engine != null) {
                         wake();
                     }
                 }));
@@ -822,7 +880,7 @@ final class Host implements SimChannel.Target {
     }
 
     private void happen(int incarnation, EventQueue.Action what) throws Exception {
-        if (incarnation != life || engine == null) {
+        if (incarnation != life || !isRunning()) {
             return;
         }
         if (isPaused()) {

@@ -20,6 +20,14 @@ import org.jspecify.annotations.Nullable;
 final class LogView {
     /// Notified of each record, in order. Of the entries present at startup, only the surviving ones are reported.
     interface Listener {
+        Listener NONE = new Listener() {
+            @Override
+            public void appended(Entry entry, long previousTerm) {}
+
+            @Override
+            public void promised(HardState before, HardState now) {}
+        };
+
         /// Called when an entry becomes the last one in the log.
         ///
         /// @param previousTerm the term of the preceding entry, or -1 if it is no longer known

@@ -180,7 +180,12 @@ final class Network {
 
     /// Returns whether a request and its response would get through now.
     boolean connects(Host one, Host other) {
-        return other.isUp() && !other.isPaused() && !route(one, other).cut && !route(other, one).cut;
+        return other.isUp() && reaches(one, other);
+    }
+
+    /// Like [#connects], but `other` may also be waiting to join a cluster.
+    boolean reaches(Host one, Host other) {
+        return other.isRunning() && !other.isPaused() && !route(one, other).cut && !route(other, one).cut;
     }
 
     private Route route(Host from, Host to) {
@@ -275,7 +280,7 @@ final class Network {
             } else {
                 trace.add(sender.name, "->", name, MessageFormatter.of(message));
             }
-            if (to == null) {
+            if (to == null || isInOtherCluster(to)) {
                 return;
             }
             var route = route(sender, to);
@@ -300,6 +305,11 @@ final class Network {
                 long again = arrival + random.nextInt(400) * EventQueue.MILLISECOND;
                 eventQueue.at(again, () -> arrive(to, to.life(), decoded(bytes)));
             }
+        }
+
+        /// The real transport compares the cluster IDs.
+        private boolean isInOtherCluster(Host to) {
+            return to.clusterId() != 0 && to.clusterId() != sender.clusterId();
         }
 
         private static boolean isPlainHeartbeat(Message message) {
@@ -378,7 +388,7 @@ final class Network {
         @Override
         public OptionalLong activeSince(long member) {
             var to = find(member);
-            return to == null || !connects(sender, to)
+            return to == null || !connects(sender, to) || to.memberId() != member
                     ? OptionalLong.empty()
                     : OptionalLong.of(sender.clock.at(route(sender, to).openSince));
         }

@@ -85,7 +85,7 @@ final class Seeds {
                 var _ = Simulation.run(seed);
                 FileSimulation.run(seed);
             }
-            done(seed, ClusterSimulation.run(seed, size));
+            done(seed, ClusterSimulation.run(seed, size).plus(AutopilotSimulation.run(seed, size)));
         } catch (SimulationFailure failed) {
             failed(failed);
         } catch (RuntimeException | Error unexpected) {

@@ -1,6 +1,9 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
@@ -36,14 +39,25 @@ final class SimPeerClient implements PeerClient {
         void send(Host peer, CompletableFuture<T> response);
     }
 
+    /// Sends a request that only a running member serves.
     private <T> CompletableFuture<T> send(String url, PeerRequest<T> peerRequest) {
-        if (!sender.isUp()) {
+        return sendToProcess(url, (peer, response) -> {
+            if (peer.isUp()) {
+                peerRequest.send(peer, response);
+            } else {
+                response.completeExceptionally(new PeerException(url + " has not joined its cluster yet"));
+            }
+        });
+    }
+
+    private <T> CompletableFuture<T> sendToProcess(String url, PeerRequest<T> peerRequest) {
+        if (!sender.isRunning()) {
             return sendSynchronously(url, peerRequest);
         }
         var result = new CompletableFuture<T>();
         sender.soon(life, TIMEOUT, () -> result.completeExceptionally(new PeerException("no answer from " + url)));
         var peer = network.at(url);
-        if (peer == null || !network.connects(sender, peer)) {
+        if (peer == null || !network.reaches(sender, peer)) {
             return result;
         }
         int target = peer.life();
@@ -68,7 +82,7 @@ final class SimPeerClient implements PeerClient {
 
     private <T> void sendResponse(
             Host peer, CompletableFuture<T> result, @Nullable T value, @Nullable Throwable failed) {
-        if (!network.connects(peer, sender)) {
+        if (!network.reaches(peer, sender)) {
             return;
         }
         sender.soon(life, network.delay(peer, sender), () -> {
@@ -177,5 +191,18 @@ final class SimPeerClient implements PeerClient {
                                 : new Progress(first.index(), second.revision(), second.authRevision()));
             });
         });
+    }
+
+    @Override
+    public CompletableFuture<MemberReport> report(String peerUrl) {
+        return sendToProcess(peerUrl, (peer, response) -> {
+            var joiner = peer.joiner();
+            response.complete(joiner == null ? peer.desk().report() : joiner.report());
+        });
+    }
+
+    @Override
+    public CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
+        return send(peerUrl, (peer, response) -> peer.desk().join(request, false, to(response, response::complete)));
     }
 }
