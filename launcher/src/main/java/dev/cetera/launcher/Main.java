@@ -116,6 +116,7 @@ public final class Main {
                 yield code;
             }
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.errorsReader()), systemd);
+            case Outcome.Dev dev -> DevCluster.run(dev, out, err);
             case Outcome.Run(var config, var notes) -> serve(config, notes, systemd);
         };
     }

@@ -22,6 +22,11 @@ public final class CommandLine {
         /// @param listen the value of `--listen-addr`
         record Proxy(ProxyCommand command, Url listen, Settings settings) implements Outcome {}
 
+        /// Run a local cluster.
+        ///
+        /// @param dataDir empty for a temporary directory
+        record Dev(int members, int firstPort, String dataDir, List<String> memberFlags) implements Outcome {}
+
         /// Print `out` on standard output and `err` on standard error, and exit with code 0.
         record Print(String out, String err) implements Outcome {}
 
@@ -44,6 +49,9 @@ public final class CommandLine {
     private CommandLine() {}
 
     public static Outcome read(List<String> args, Map<String, String> environment) {
+        if (!args.isEmpty() && args.getFirst().equals(DevCommand.WORD)) {
+            return DevCommand.read(args.subList(1, args.size()));
+        }
         var proxy = ProxyCommand.of(args);
         if (proxy != null) {
             return proxy.read(args.subList(1, args.size()));

@@ -38,6 +38,9 @@ final class ServerFlags {
                    cetera --config-file PATH
                    Read all settings from a YAML or JSON file; ignore other flags and variables.
 
+                   cetera dev [flags]
+                   Start a local cluster for trying Cetera.
+
                    cetera gateway start [flags]
                    Start a TCP proxy.
 

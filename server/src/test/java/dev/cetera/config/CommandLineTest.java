@@ -135,6 +135,43 @@ final class CommandLineTest {
                         contradiction -> assertThat(contradiction.message()).isEqualTo(message));
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--join=http://a:2380|--name=a|--join requires --autopilot",
+                "--join-user=root|--name=a|--join-user requires --autopilot",
+                "--autopilot|--discovery=http://x|--autopilot cannot be used with a discovery service"
+            })
+    void theFlagsOfAutopilotAreChecked(String one, String other, String message) {
+        assertThat(read(one, other))
+                .isInstanceOfSatisfying(
+                        Outcome.Contradiction.class,
+                        contradiction -> assertThat(contradiction.message()).startsWith(message));
+    }
+
+    @Test
+    void devPassesTheFlagsAfterItsOwnToTheMembers() {
+        assertThat(read("dev")).isEqualTo(new Outcome.Dev(3, 2379, "", List.of()));
+        assertThat(read("dev", "--members", "5", "--data-dir=d", "--", "--debug"))
+                .isEqualTo(new Outcome.Dev(5, 2379, "d", List.of("--debug")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--members=0, out of range",
+        "--members=10, out of range",
+        "--port=65531, out of range",
+        "--members=x, invalid",
+        "start, unexpected argument"
+    })
+    void devRejectsInvalidArguments(String argument, String message) {
+        assertThat(read("dev", argument))
+                .isInstanceOfSatisfying(
+                        Outcome.Fatal.class,
+                        fatal -> assertThat(fatal.message()).contains(message));
+    }
+
     @Test
     void severalWaysToBootstrapAreOneTooMany() {
         assertThat(read("--discovery=http://x", "--initial-cluster=a=http://127.0.0.1:1"))

@@ -1,0 +1,88 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Ports;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// `cetera dev`, as its documentation describes it.
+@Tag("interop")
+class DevClusterInteropTest {
+    private static final Pattern MEMBER = Pattern.compile("(?m)^s\\d: .* process (\\d+), data (\\S+),");
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void itRestartsAKilledMemberAndCleansUp() throws Exception {
+        int port = freePorts(4);
+        var output = evidence.directory().resolve("dev.out");
+        var dev = start(output, "--members=2", "--port=" + port);
+        try {
+            awaitOutput(output, "ETCDCTL_ENDPOINTS=http://127.0.0.1:" + port + ",http://127.0.0.1:" + (port + 2));
+            var ctl = new Ceteractl(List.of("--endpoints=127.0.0.1:" + port, "--command-timeout=20s"));
+            assertThat(ctl.ok("cluster status")).contains("s1", "s2", "has a quorum");
+            var members = MEMBER.matcher(Files.readString(output)).results().toList();
+            assertThat(members).hasSize(2);
+
+            var second = evidence.directory().resolve("second.out");
+            assertThat(start(second, "--members=1", "--port=" + port).waitFor()).isEqualTo(1);
+            assertThat(second).content().contains("choose another --port");
+
+            ProcessHandle.of(Long.parseLong(members.getLast().group(1)))
+                    .orElseThrow()
+                    .destroyForcibly();
+            awaitOutput(output, "s2 exited with code 137, and restarts");
+            Await.await(
+                    "a put succeeds", Cluster.PATIENCE, () -> ctl.run("put k v").code() == 0);
+
+            var children = dev.children().toList();
+            dev.destroy();
+            assertThat(dev.waitFor()).isEqualTo(143);
+            assertThat(children).hasSize(2).noneMatch(ProcessHandle::isAlive);
+            assertThat(Path.of(members.getFirst().group(2))).doesNotExist();
+        } finally {
+            dev.descendants().forEach(ProcessHandle::destroyForcibly);
+            dev.destroyForcibly();
+        }
+    }
+
+    private static Process start(Path output, String... flags) throws IOException {
+        var program = Program.underTest();
+        var command = new ArrayList<>(program.command());
+        command.add("dev");
+        command.addAll(List.of(flags));
+        var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+        builder.environment().putAll(program.environment());
+        return builder.start();
+    }
+
+    private static void awaitOutput(Path output, String text) {
+        Await.await(text, Cluster.PATIENCE, () -> Files.readString(output).contains(text));
+    }
+
+    /// Returns the first of `count` consecutive free ports.
+    private static int freePorts(int count) throws IOException {
+        int first = 0;
+        int next = 0;
+        while (next - first < count) {
+            try (var socket = Ports.hold()) {
+                first = socket.getLocalPort() == next ? first : socket.getLocalPort();
+                next = socket.getLocalPort() + 1;
+            }
+        }
+        return first;
+    }
+}
