@@ -2,6 +2,7 @@ package dev.cetera.console;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param timeout the deadline of each request to the cluster
 /// @param tls the TLS context for fetching members' metrics; null for cleartext
 /// @param doctor runs the cluster checks; it is called by one thread at a time
+/// @param status requests the cluster status; empty if no member reports it
 /// @param diagnosis returns a line `ENDPOINT: CAUSE` for each endpoint that it cannot reach
 /// @param certificateUser the common name of the client certificate, which is the user unless the client logs in
 public record ConsoleOptions(
@@ -21,5 +23,6 @@ public record ConsoleOptions(
         Duration timeout,
         @Nullable SSLContext tls,
         Supplier<List<Finding>> doctor,
+        Supplier<Optional<ClusterStatus>> status,
         Supplier<List<String>> diagnosis,
         @Nullable String certificateUser) {}

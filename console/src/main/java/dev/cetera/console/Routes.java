@@ -62,6 +62,9 @@ final class Routes {
     /// The console's settings, as sent to the page.
     record Settings(List<String> endpoints, @Nullable String user, boolean allowWrites) {}
 
+    /// The cluster status, or null if no member reports it.
+    record StatusResult(@Nullable ClusterStatus status) {}
+
     Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
         var login = client.config().login().map(ClientConfig.Login::user).orElse(null);
         var kv = client.kv().within(options.timeout());
@@ -152,6 +155,8 @@ final class Routes {
                 new Cached<>(SAMPLE_LIFETIME, new ClusterMonitor(client, members, metrics, probeTimeout)::sample);
         var findings = new Cached<>(FINDINGS_LIFETIME, options.doctor());
         read("cluster", _ -> overview.get());
+        var status = new Cached<>(SAMPLE_LIFETIME, options.status());
+        read("status", _ -> new StatusResult(status.get().orElse(null)));
         read("findings", _ -> findings.get());
 
         Map<String, Consumer<Parameters>> maintenance = Map.of(

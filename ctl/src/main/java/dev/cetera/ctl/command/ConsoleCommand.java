@@ -74,6 +74,8 @@ final class ConsoleCommand {
             var timeout = session.timeout();
             var client = session.client(withBoundedResponses(target));
             boolean allowWrites = session.flags().is("allow-writes");
+            var status = new ConsoleStatusSource(target, timeout);
+            session.atEnd(status::close);
             try {
                 return ConsoleServer.start(
                         client,
@@ -83,6 +85,7 @@ final class ConsoleCommand {
                                 timeout,
                                 target.security(),
                                 () -> findings(target, timeout),
+                                status,
                                 () -> diagnose(target),
                                 certificateUser(target)));
             } catch (BindException e) {

@@ -37,6 +37,7 @@ public final class Doctor {
         try (var client = ClusterClient.connect(cluster, timeout)) {
             var members = new MemberDiscovery(client, findings).discover();
             if (!members.reached().isEmpty()) {
+                AutopilotCheck.run(client, members.reached(), findings);
                 var hashes = HashCheck.run(client, members.reached(), findings);
                 var samples = MemberSampler.sampleAgain(client, members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);

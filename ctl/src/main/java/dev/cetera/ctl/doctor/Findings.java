@@ -4,6 +4,7 @@ import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ final class Findings {
 
     private final Set<Finding> all = new LinkedHashSet<>();
     private final Map<Long, String> addCommands = new HashMap<>();
+    private final Set<Long> withAutopilot = new HashSet<>();
     private final @Nullable Version target;
 
     Findings(@Nullable Version target) {
@@ -54,9 +56,16 @@ final class Findings {
         addCommands.put(id, Remedies.add(name.isEmpty() ? "NAME" : name, peerUrls));
     }
 
+    /// Records that a member runs with `--autopilot`, for [#replacement].
+    void markAutopilot(long id) {
+        withAutopilot.add(id);
+    }
+
     /// Returns the remedy that replaces a member with an empty one.
     String replacement(long id) {
-        return Remedies.replace(id, addCommands.getOrDefault(id, Remedies.ADD_ANY));
+        return withAutopilot.contains(id)
+                ? Remedies.REPLACE_BY_AUTOPILOT
+                : Remedies.replace(id, addCommands.getOrDefault(id, Remedies.ADD_ANY));
     }
 
     void notChecked(String member, String message, String remedy) {

@@ -14,6 +14,9 @@ final class Remedies {
     /// The remedy that replaces a member of the operator's choice.
     static final String REPLACE_ANY = replace("ceteractl member remove NAME", ADD_ANY);
 
+    static final String REPLACE_BY_AUTOPILOT =
+            "# Stop the member, move its data directory aside, and start it as before. Autopilot replaces it.";
+
     private static final Pattern NEEDS_QUORUM =
             Pattern.compile("(?m)^ceteractl (member (add|remove|promote)|compaction|alarm|downgrade|user|auth)\\b");
 

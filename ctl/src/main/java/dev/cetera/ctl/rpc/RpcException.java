@@ -14,6 +14,11 @@ public final class RpcException extends RuntimeException {
         super(told(failure), null, false, false);
     }
 
+    /// Returns whether the member does not have the method.
+    public boolean isUnimplemented() {
+        return String.valueOf(getMessage()).startsWith("rpc error: code = Unimplemented");
+    }
+
     private static String told(CallFailure failure) {
         var text = failure.text();
         return switch (failure.origin()) {

@@ -486,6 +486,7 @@ class ConsoleInteropTest {
         assertThat(valueOf(client, CONFIG).string()).isEqualTo("two members");
         browser.click("Cluster");
         browser.awaitText("main", "Degraded", "2 of 3", "Unreachable");
+        browser.awaitText("main", "Quorum and autopilot", "Tolerates 0 failures");
     }
 
     private static void showMissingPermissionsAndAnOutage(Cluster cluster, String readerUrl) throws Exception {

@@ -3,6 +3,7 @@ package dev.cetera.proxy.grpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -50,6 +51,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             AuthGrpc.getServiceDescriptor(),
             ElectionGrpc.getServiceDescriptor(),
             LockGrpc.getServiceDescriptor(),
+            ClusterStatusGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor());
 
     /// Methods that clear the whole cache, because they change keys, history or permissions that cannot be derived

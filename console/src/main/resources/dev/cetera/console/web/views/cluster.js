@@ -5,6 +5,7 @@ import { useResource } from "../api.js";
 import { code, div, li, p, pre, span, td, tr, ul } from "../dom.js";
 import { bytes, compact, latency, number, seriesColor } from "../format.js";
 import { action, badge, card, dataTable, icon, loaded, meter, pageHeader, useDialog } from "../widgets.js";
+import { Autopilot } from "./autopilot.js";
 import { Chart } from "./chart.js";
 import { Compact, Defragment, Disarm, MoveLeader } from "./maintenance.js";
 import { ReadFailure } from "./scope.js";
@@ -178,6 +179,7 @@ export function ClusterView({ settings: { allowWrites } }) {
           data.members.map((member, index) => memberRow(member, index, memberActions(member))),
         ),
       ),
+      h(Autopilot, null),
       charts(data),
       h(Doctor, null),
     );

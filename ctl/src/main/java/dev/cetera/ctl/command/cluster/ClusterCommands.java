@@ -33,6 +33,19 @@ public final class ClusterCommands {
                             Exit codes: 0 healthy, 10 warning, 11 unsafe. Any other code means that the examination failed.
 
                             """),
+                    Command.<Session>of(
+                                    "status",
+                                    "Shows each member's role, health and lag, and what autopilot is doing",
+                                    session -> StatusCommand.run(session))
+                            .telling("""
+                            The exit code is 1 if the cluster has no quorum.
+
+                            """),
+                    Command.<Session>of(
+                            "leave <member>",
+                            "Retires a member, given its name or ID, if the others keep a quorum",
+                            session -> LeaveCommand.run(session),
+                            Flag.bool("if-present", false, "succeed if there is no such member")),
                     changeRelease("upgrade", "Raises the release that the cluster presents, online", false),
                     changeRelease("downgrade", "Lowers the release that the cluster presents, online", true)));
 

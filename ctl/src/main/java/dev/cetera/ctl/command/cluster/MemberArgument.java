@@ -26,17 +26,33 @@ final class MemberArgument {
         }
         List<Member> members = session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
                 .getMembersList();
+        var found = find(session, argument, members);
+        if (found != null) {
+            return found;
+        }
+        if (id == null) {
+            throw unknown(argument, members);
+        }
+        return id;
+    }
+
+    /// Returns the ID of the listed member with that ID or name, or null.
+    static @Nullable Long find(Session session, String argument, List<Member> members) throws CommandException {
+        session.needs(!argument.isEmpty(), "member ID is not provided");
+        Long id = parseId(argument);
+        if (id != null && members.stream().anyMatch(member -> member.getID() == id)) {
+            return id;
+        }
         var named = members.stream()
                 .filter(member -> member.getName().equals(argument))
                 .toList();
-        if (id != null && (named.isEmpty() || members.stream().anyMatch(member -> member.getID() == id))) {
-            return id;
-        }
-        session.needs(
-                !named.isEmpty(),
+        session.needs(named.size() <= 1, "several members have that name; use an ID: " + describe(named));
+        return named.isEmpty() ? null : named.getFirst().getID();
+    }
+
+    static CommandException unknown(String argument, List<Member> members) {
+        return CommandException.badArguments(
                 "no member has the name or ID " + GoStrconv.quote(argument) + "; the members are " + describe(members));
-        session.needs(named.size() == 1, "several members have that name; use an ID: " + describe(named));
-        return named.getFirst().getID();
     }
 
     private static @Nullable Long parseId(String text) {

@@ -16,6 +16,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;

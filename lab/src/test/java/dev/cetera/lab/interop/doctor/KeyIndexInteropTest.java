@@ -16,6 +16,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;

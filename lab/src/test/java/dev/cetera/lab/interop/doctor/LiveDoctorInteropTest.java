@@ -12,6 +12,7 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestAuthority;

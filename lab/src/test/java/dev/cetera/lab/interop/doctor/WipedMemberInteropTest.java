@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.cetera.lab.interop.doctor;
+package dev.cetera.lab.interop;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,16 +22,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /// Runs ceteractl in this process, with fixed global flags. Arguments are separated by spaces. Immutable.
-record Ceteractl(List<String> globalFlags) {
+public record Ceteractl(List<String> globalFlags) {
     /// For commands on files.
-    static final Ceteractl OFFLINE = new Ceteractl(List.of());
+    public static final Ceteractl OFFLINE = new Ceteractl(List.of());
 
-    record Result(int code, String out, String err) {}
+    public record Result(int code, String out, String err) {}
 
     /// The JSON output of the doctor.
-    record Report(List<Finding> findings) {
+    public record Report(List<Finding> findings) {
         /// Returns `SEVERITY check member` of each warning and each unsafe finding.
-        List<String> problems() {
+        public List<String> problems() {
             return findings.stream()
                     .filter(finding -> finding.severity() != Severity.INFO)
                     .map(finding -> (finding.severity() + " " + finding.check() + " " + finding.member()).strip())
@@ -39,45 +39,45 @@ record Ceteractl(List<String> globalFlags) {
         }
 
         /// Returns the problems without those of etcd's defaults, the installed patch releases and this machine's disk.
-        List<String> faults() {
+        public List<String> faults() {
             return problems().stream()
                     .filter(problem ->
                             !problem.matches("WARNING (patch-bugs|upgrade-path|slow-disk|open-to-web-pages)\\b.*"))
                     .toList();
         }
 
-        List<Finding> of(String check) {
+        public List<Finding> of(String check) {
             return findings.stream()
                     .filter(finding -> finding.check().equals(check))
                     .toList();
         }
 
-        List<String> messages(String check) {
+        public List<String> messages(String check) {
             return of(check).stream().map(Finding::message).toList();
         }
     }
 
-    static Ceteractl at(Member member) {
+    public static Ceteractl at(Member member) {
         return new Ceteractl(
                 List.of("--endpoints=" + member.endpoint(), "--dial-timeout=20s", "--command-timeout=20s"));
     }
 
-    Ceteractl with(String... flags) {
+    public Ceteractl with(String... flags) {
         var all = new ArrayList<>(globalFlags);
         all.addAll(List.of(flags));
         return new Ceteractl(all);
     }
 
-    Result run(String arguments) {
+    public Result run(String arguments) {
         return run(Map.of(), globalFlags, arguments);
     }
 
     /// Returns the output of a command that must succeed.
-    String ok(String arguments) {
+    public String ok(String arguments) {
         return succeeded(run(arguments));
     }
 
-    static String v2(Member member, String arguments) {
+    public static String v2(Member member, String arguments) {
         var flags = List.of("--endpoints=" + member.endpoint(), "--timeout=20s", "--total-timeout=20s");
         return succeeded(run(Map.of("ETCDCTL_API", "2"), flags, arguments));
     }
@@ -88,7 +88,7 @@ record Ceteractl(List<String> globalFlags) {
     }
 
     /// Runs the doctor, and checks that its status and exit code match its findings.
-    Report doctor(String arguments) {
+    public Report doctor(String arguments) {
         var result = run("cluster doctor -w json " + arguments);
         assertThat(result.err()).isEmpty();
         var json = JsonParser.parseString(result.out()).getAsJsonObject();
@@ -113,7 +113,7 @@ record Ceteractl(List<String> globalFlags) {
     }
 
     /// Runs the doctor on the directories of stopped members, and checks that it changes none of their files.
-    static Report onDirectories(String arguments, Member... members) throws IOException {
+    public static Report onDirectories(String arguments, Member... members) throws IOException {
         var line = new StringBuilder(arguments);
         var before = new ArrayList<String>();
         for (var member : members) {

@@ -1,0 +1,16 @@
+package dev.cetera.console;
+
+import java.util.List;
+/// The cluster as one of its Cetera members sees it.
+///
+/// @param failureTolerance how many more voters can fail before the quorum is lost
+/// @param activities what autopilot is doing or waiting for
+
+public record ClusterStatus(boolean hasQuorum, int failureTolerance, List<Member> members, List<String> activities) {
+    /// A member.
+    ///
+    /// @param role `LEADER`, `FOLLOWER` or `LEARNER`
+    /// @param health `HEALTHY`, `STARTING`, `LAGGING`, `UNREACHABLE` or `DIVERGED`
+    /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
+    public record Member(String id, String name, String role, String health, long lag, boolean autopilot) {}
+}

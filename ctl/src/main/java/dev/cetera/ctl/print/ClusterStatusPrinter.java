@@ -1,0 +1,96 @@
+package dev.cetera.ctl.print;
+
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberStatus;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/// Formats the result of `cluster status`. Stateless.
+public final class ClusterStatusPrinter {
+    private ClusterStatusPrinter() {}
+
+    public static Printable status(ClusterStatusResponse status) {
+        var table = new Columns<MemberStatus>()
+                .add("ID", member -> Long.toHexString(member.getID()))
+                .add("Name", member -> escape(member.getName()))
+                .add("Role", member -> word(member.getRole()))
+                .add("Health", member -> word(member.getHealth()))
+                .add("Lag", member -> member.getLag() < 0 ? "unknown" : member.getLag())
+                .add("Autopilot", ClusterStatusPrinter::autopilot)
+                .add("Client Addrs", member -> escape(String.join(",", member.getClientURLsList())))
+                .table(status.getMembersList());
+        return Printable.of(status, out -> {
+                    out.text(table.drawn(Table.Frame.ASCII));
+                    out.line(summary(status));
+                    status.getActivitiesList().forEach(activity -> out.line("- " + escape(activity)));
+                })
+                .withTable(table)
+                .withJson(() -> json(status));
+    }
+
+    private static String autopilot(MemberStatus member) {
+        return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : member.getAutopilot() ? "on" : "off";
+    }
+
+    private static String summary(ClusterStatusResponse status) {
+        var observer = "As seen by member " + Long.toHexString(status.getObserverID()) + ", the cluster ";
+        int tolerance = status.getFailureTolerance();
+        return status.getHasQuorum()
+                ? observer + "has a quorum, and tolerates " + tolerance + (tolerance == 1 ? " failure." : " failures.")
+                : observer + "has no quorum.";
+    }
+
+    /// Unlike etcdctl's formats, it keeps zero values and names the enum constants.
+    private static String json(ClusterStatusResponse status) {
+        var members = status.getMembersList().stream()
+                .map(member -> new JsonPrinter()
+                        .open()
+                        .name("id")
+                        .text(Long.toHexString(member.getID()))
+                        .name("name")
+                        .text(member.getName())
+                        .name("role")
+                        .text(word(member.getRole()))
+                        .name("health")
+                        .text(word(member.getHealth()))
+                        .name("lag")
+                        .raw(member.getLag())
+                        .name("autopilot")
+                        .raw(member.getAutopilot())
+                        .name("clientURLs")
+                        .raw(texts(member.getClientURLsList()))
+                        .close()
+                        .toString())
+                .collect(Collectors.joining(",", "[", "]"));
+        return new JsonPrinter()
+                .open()
+                .name("observer")
+                .text(Long.toHexString(status.getObserverID()))
+                .name("hasQuorum")
+                .raw(status.getHasQuorum())
+                .name("failureTolerance")
+                .raw(status.getFailureTolerance())
+                .name("members")
+                .raw(members)
+                .name("activities")
+                .raw(texts(status.getActivitiesList()))
+                .close()
+                .toString();
+    }
+
+    private static String texts(List<String> values) {
+        return values.stream()
+                .map(value -> new JsonPrinter().text(value).toString())
+                .collect(Collectors.joining(",", "[", "]"));
+    }
+
+    private static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+
+    /// Members choose their own names, which must not reach the terminal as control sequences.
+    private static String escape(String text) {
+        return text.replaceAll("\\p{Cc}", ".");
+    }
+}

@@ -1,0 +1,245 @@
+package dev.cetera.lab.interop;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.Writers;
+import dev.cetera.lab.cluster.Writers.Pace;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Each situation that `--autopilot` handles, with real processes under constant writes.
+@Tag("interop")
+class AutopilotInteropTest {
+    private static final Program OURS = Program.underTest().withFlags("--autopilot");
+    private static final String LATEST = "--initial-cluster-release=latest";
+    private static final int SOME = 25;
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private List<String> ctlFlags = List.of();
+
+    @Test
+    void allMembersAreWipedInTurnAndNeverFormASecondCluster() throws Exception {
+        var tls = ClusterTls.generateRsa(
+                Files.createDirectory(evidence.directory().resolve("tls")));
+        ctlFlags = List.of("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key());
+        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 3, LATEST))
+                .start(List.of(OURS, OURS, OURS));
+        try (var writers = Writers.start(cluster.members(), Pace.LIGHT, 1)) {
+            long began = System.nanoTime();
+            for (var member : cluster.members()) {
+                long formerId = cluster.status(member).getHeader().getMemberId();
+                member.terminate();
+                wipe(member);
+                member.start(OURS);
+                awaitHealthyVoters(cluster, member, 3);
+                assertThat(cluster.status(member).getHeader().getMemberId()).isNotEqualTo(formerId);
+                writers.awaitMore(SOME);
+            }
+            System.out.println("longest pause between acknowledged writes: "
+                    + Duration.ofNanos(writers.timeline().longestGapNanos(began)));
+            writers.stop();
+            cluster.awaitSame();
+            cluster.members().forEach(writers::verify);
+        }
+
+        var survivor = cluster.member(2);
+        cluster.members().forEach(Member::kill);
+        for (var member : cluster.others(survivor)) {
+            wipe(member);
+            long logged = member.logLength();
+            member.launch(OURS);
+            cluster.eventually("it waits", () -> member.logFrom(logged).contains("waiting for a running member"));
+        }
+        survivor.launch(OURS);
+        cluster.eventually("the recovery command is named", () -> {
+            var status = ctl(survivor).run("cluster status");
+            return status.code() == 1 && status.out().contains("--force-new-cluster");
+        });
+        assertThat(ctl(survivor).doctor("").messages("autopilot"))
+                .anyMatch(message -> message.contains("--force-new-cluster"));
+        assertThat(ctl(survivor).run("cluster leave m1 --if-present").err()).contains("no quorum");
+        survivor.kill();
+        survivor.start(OURS, "--force-new-cluster");
+        awaitHealthyVoters(cluster, survivor, 3);
+        cluster.awaitSame();
+    }
+
+    @Test
+    void membersJoinAtOnceAndLeave() throws Exception {
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(OURS));
+        var first = cluster.member(0);
+        try (var writers = Writers.start(cluster.members(), Pace.LIGHT, 2)) {
+            assertThat(ctl(first).run("cluster leave m1").err()).contains("it is the only voter");
+            var second = join(first, "second");
+            var third = join(first, "third");
+            writers.include(second);
+            writers.include(third);
+            awaitHealthyVoters(cluster, first, 3);
+            assertThat(ctl(third).ok("cluster status")).contains("has a quorum, and tolerates 1 failure.");
+            assertThat(first.get("/metrics").body()
+                            + second.get("/metrics").body()
+                            + third.get("/metrics").body())
+                    .contains("cetera_autopilot_actions_total{action=\"join\"} 1");
+
+            third.kill();
+            cluster.eventually(
+                    "the status shows the failure",
+                    () -> ctl(first).run("cluster status").out().contains("unreachable"));
+            assertThat(ctl(first).run("cluster leave second").err()).contains("only 1 of the 2 remaining voters");
+            third.start(OURS, "--join=" + first.peerUrl());
+            awaitHealthyVoters(cluster, first, 3);
+
+            cluster.moveLeader(first);
+            assertThat(ctl(second).ok("cluster leave m1")).contains("Leadership transferred", "has left the cluster");
+            assertThat(first.awaitExit()).isZero();
+            first.launch(OURS);
+            assertThat(first.awaitExit()).as(first.logTail()).isZero();
+            awaitHealthyVoters(cluster, second, 2);
+            assertThat(ctl(second).run("cluster leave m1").code()).isNotZero();
+            assertThat(ctl(second).ok("cluster leave m1 --if-present")).contains("No member");
+
+            writers.awaitMore(SOME);
+            writers.stop();
+            writers.verify(second);
+            writers.verify(third);
+        }
+    }
+
+    @Test
+    void aDamagedValueAndAMinorityHashLeadToAReplacement() throws Exception {
+        var latest = OURS.withFlags(LATEST);
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(latest, latest, latest));
+        var member = cluster.member(2);
+        ctl(member).ok("put key VALUE-A");
+        member.terminate();
+        changeStoredValue(member);
+        member.launch(OURS);
+        var copy = member.dataDir().resolve("damaged/member/snap/db");
+        cluster.eventually("the directory is set aside", () -> {
+            assertThat(ctl(member).with("--command-timeout=2s").run("get key").out())
+                    .doesNotContain("VALUE-B");
+            return Files.exists(copy);
+        });
+        awaitHealthyVoters(cluster, member, 3);
+        assertThat(member.logFrom(0)).contains("checksum mismatch");
+        assertThat(ctl(member).ok("get key --consistency=s")).contains("VALUE-A");
+
+        // What etcd has written has no checksums, so only the hash reveals the damage.
+        member.terminate();
+        member.start(Program.etcd("3.7"));
+        member.terminate();
+        changeStoredValue(member);
+        long logged = member.logLength();
+        member.start(OURS);
+        cluster.eventually("it rejoins", () -> member.logFrom(logged).contains("starting as member"));
+        awaitHealthyVoters(cluster, member, 3);
+        assertThat(member.logFrom(logged)).contains("differs from that of the majority");
+        assertThat(ctl(member).ok("get key --consistency=s")).contains("VALUE-A");
+        assertThat(ctl(member).ok("alarm list")).isEmpty();
+    }
+
+    @Test
+    void joiningUnderAnEtcdLeaderWithAuthNeedsRoot() throws Exception {
+        var etcd = Program.etcd("3.7");
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 2)).start(List.of(etcd, etcd));
+        var leader = cluster.member(0);
+        var ours = cluster.add("ours", leader).start(OURS);
+        cluster.moveLeader(leader);
+        ctl(leader).ok("user add root:secret");
+        ctl(leader).ok("user grant-role root root");
+        ctl(leader).ok("auth enable");
+        ctlFlags = List.of("--user=root:secret");
+
+        var joiner = join(leader, "joiner");
+        assertThat(joiner.awaitExit()).isEqualTo(1);
+        assertThat(joiner.logTail()).contains("set --join-user");
+        joiner.launch(
+                OURS.with(Map.of("ETCD_JOIN_PASSWORD", "secret")), "--join=" + leader.peerUrl(), "--join-user=root");
+        awaitHealthyVoters(cluster, leader, 4);
+
+        assertThat(ctl(ours).ok("cluster leave m1")).contains("Leadership transferred");
+        assertThat(leader.awaitExit()).isZero();
+        awaitHealthyVoters(cluster, joiner, 3);
+    }
+
+    @Test
+    void aSmallQuotaTakesOverwritesOfManyTimesItsSize() throws Exception {
+        int quota = 64 << 20;
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, LATEST, "--quota-backend-bytes=" + quota))
+                .start(List.of(OURS));
+        var member = cluster.member(0);
+        var value = ByteString.copyFrom(new byte[30_000]);
+        for (int i = 0; i < 4 * quota / value.size(); i++) {
+            var put = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("key" + i % 100))
+                    .setValue(value);
+            var _ = cluster.direct(member).kv(Cluster.PATIENCE).put(put.build());
+        }
+
+        assertThat(cluster.status(member).getDbSize()).isLessThan(quota);
+        assertThat(ctl(member).ok("get --prefix key --keys-only").lines().filter(line -> !line.isEmpty()))
+                .hasSize(100);
+    }
+
+    private Member join(Member contact, String name) throws IOException {
+        var member = evidence.closing(Member.in(evidence.directory(), name));
+        member.omitInitialCluster();
+        member.launch(OURS, "--join=" + contact.peerUrl());
+        return member;
+    }
+
+    private Ceteractl ctl(Member member) {
+        return Ceteractl.at(member).with(ctlFlags.toArray(String[]::new));
+    }
+
+    private void awaitHealthyVoters(Cluster cluster, Member observer, int count) {
+        cluster.eventually(count + " healthy voters", () -> {
+            var status = ctl(observer).run("cluster status -w json");
+            if (status.code() != 0) {
+                return false;
+            }
+            var members = JsonParser.parseString(status.out()).getAsJsonObject().getAsJsonArray("members");
+            return members.size() == count
+                    && members.asList().stream().allMatch(member -> isHealthyVoter(member.getAsJsonObject()));
+        });
+    }
+
+    private static boolean isHealthyVoter(JsonObject member) {
+        return member.get("health").getAsString().equals("healthy")
+                && !member.get("role").getAsString().equals("learner");
+    }
+
+    private static void changeStoredValue(Member member) throws IOException {
+        var backend = member.dataDir().resolve("member/snap/db");
+        var content = Files.readString(backend, ISO_8859_1);
+        assertThat(content.contains("VALUE-A")).as("the value is stored").isTrue();
+        Files.writeString(backend, content.replace("VALUE-A", "VALUE-B"), ISO_8859_1);
+    }
+
+    private static void wipe(Member member) throws IOException {
+        try (var paths = Files.walk(member.dataDir())) {
+            for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(path);
+            }
+        }
+    }
+}
