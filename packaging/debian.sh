@@ -26,9 +26,10 @@ build_deb() {
   install -D -m 644 -t "$deb/usr/share/bash-completion/completions" "$tree/share/bash-completion/completions/ceteractl"
   install -D -m 644 -t "$deb/usr/share/zsh/vendor-completions" "$tree/share/zsh/site-functions/_ceteractl"
   install -D -m 644 -t "$deb/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
-  install -D -m 644 -t "$deb/lib/systemd/system" "$files/cetera.service"
+  install -D -m 644 -t "$deb/lib/systemd/system" "$files"/cetera{,-backup}.service
   install -D -m 644 -t "$deb/usr/share/cetera" "$files/replace-etcd.conf" "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
   install -D -m 644 "$files/default" "$deb/etc/default/cetera"
+  install -D -m 644 "$files/backup-default" "$deb/etc/default/cetera-backup"
   install -D -m 644 "$files/lintian-overrides" "$deb/usr/share/lintian/overrides/cetera"
   cp -R "$files/copyright" "$tree/licenses" "$tree"/share/doc/cetera/* "$doc"
   printf 'cetera (%s) unstable; urgency=medium\n\n  * Cetera %s.\n\n -- %s  %s\n' "$deb_version" "$version" "$maintainer" \
@@ -44,10 +45,11 @@ Installed-Size: $(find "$deb" -type f -printf '%s\n' | awk '{ kib += int(($1 + 1
 Depends: adduser, $depends
 EOF
   (cd "$deb" && find lib usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
-  echo /etc/default/cetera >"$deb/DEBIAN/conffiles"
+  printf '%s\n' /etc/default/cetera{,-backup} >"$deb/DEBIAN/conffiles"
   install -m 644 "$work/control" "$deb/DEBIAN"
   install -m 755 "$files"/{postinst,prerm,postrm} "$deb/DEBIAN"
   normalize "$deb"
+  chmod 600 "$deb/etc/default/cetera-backup"
   # One thread: xz splits its input differently when it has several. Level 6 takes five times as long.
   quietly dpkg-deb --root-owner-group -Zxz -z1 --threads-max=1 --build "$deb" "$results/cetera_${deb_version}_$arch.deb"
 }

@@ -2,6 +2,7 @@ package dev.cetera.lab.interop.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.version.Releases;
@@ -19,6 +20,7 @@ class DebianInteropTest {
             unit=$(sed "s/%H/host/; s/%p/$1/" "/lib/systemd/system/$1.service" "/etc/systemd/system/$1.service.d"/*.conf)
             values() { sed -n "s/^$1=//p" <<<"$unit"; }
             export $(values Environment) NOTIFY_SOCKET=/run/notify
+            for state in $(values StateDirectory); do install -d -m 700 -o "$(values User)" "/var/lib/$state"; done
             set -a
             . "$(values EnvironmentFile | cut -c2-)"
             eval exec setpriv --reuid="$(values User)" --regid="$(values User)" --clear-groups --no-new-privs \
@@ -57,13 +59,37 @@ class DebianInteropTest {
         member.terminate();
 
         assertThat(sandbox.run("""
-                systemctl --root=/ --quiet enable cetera.service
+                systemctl --root=/ --quiet enable cetera.service cetera-backup.service
                 dpkg --purge cetera >&2
                 find /etc /usr/bin /usr/lib /usr/share -maxdepth 4 -name 'cetera*'
                 """)).isEmpty();
         install(sandbox);
         start(sandbox, "cetera");
         assertThat(sandbox.run("ceteractl get key")).isEqualTo("key\nvalue");
+    }
+
+    @Test
+    void theBackupServiceRecordsWithTheSettingsOfItsFile() throws Exception {
+        var sandbox = installed();
+        assertThat(sandbox.run("systemd-analyze verify --man=no cetera-backup.service 2>&1"))
+                .isEmpty();
+        sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera-backup.service");
+        assertThat(sandbox.run("stat -c '%U %a' /etc/default/cetera-backup")).isEqualTo("root 600");
+        var key = AgeKeyFile.create(evidence.directory().resolve("key.txt"));
+        sandbox.run(
+                "echo \"BACKUP_ARGS='--encrypt-to=$1 --retention=1h'\" >>/etc/default/cetera-backup", key.recipient());
+        start(sandbox, "cetera");
+        sandbox.run("ceteractl put key value");
+
+        var recorder = sandbox.start(START_UNIT, "cetera-backup");
+        var restore = "ceteractl backup restore --from /var/lib/cetera-backup/backup --to-latest --data-dir /srv/restored";
+        Await.await(
+                "a snapshot",
+                Duration.ofMinutes(1),
+                () -> !recorder.isAlive()
+                        || !sandbox.run("find /var/lib/cetera-backup/backup -name '*.db.age'").isEmpty());
+        assertThat(recorder.isAlive()).as(recorder.log()).isTrue();
+        assertThat(sandbox.run(restore + " --identity /shared/key.txt")).contains("Restored 1 key");
     }
 
     @Test
