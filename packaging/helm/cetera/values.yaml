@@ -1,9 +1,11 @@
-# The members of the new cluster. Changing it later does not change the membership; see docs/install.md.
+# The number of members. An upgrade that changes it adds or removes members, and deletes the volumes of removed ones.
 replicaCount: 3
-# "existing" after the first start: a pod with an empty volume then never bootstraps, and joins only after "member add".
+# "existing" forbids a new, empty cluster, which the members otherwise bootstrap when all their volumes are empty.
 initialClusterState: new
 # Confirms one change of the members' peer URLs. The upgrade that is refused without it prints the value.
 confirmMembers: ""
+# Confirms one upgrade that restarts members while another is down. The upgrade that is refused without it prints the value.
+confirmRestart: ""
 # The etcd release that a new cluster presents: "3.3" to "3.7", or latest.
 initialClusterRelease: latest
 clusterDomain: cluster.local
@@ -20,14 +22,58 @@ extraArgs: []
 # Further variables, as in a container. CETERA_JAVA_OPTS=-Xmx... sets the heap.
 extraEnv: []
 
-# Names of existing secrets with the keys tls.crt, tls.key and ca.crt, as cert-manager writes them. Empty: no TLS.
+# Each side has TLS if it names a secret with the keys tls.crt, tls.key and ca.crt, or lets cert-manager write one.
 tls:
   client:
     secretName: ""
+    # Whether to request the certificate from cert-manager.
+    certManager: false
+    # Its issuer, such as {kind: ClusterIssuer, name: internal}. If empty, the chart creates a CA for this side.
+    issuerRef: {}
     # Whether clients need a certificate signed by ca.crt.
     requireCertificate: true
   peer:
     secretName: ""
+    certManager: false
+    issuerRef: {}
+
+auth:
+  # An existing secret whose key "password" is root's. Once authentication is enabled, scaling and the backup need it.
+  rootSecretName: ""
+
+# The recorder of the continuous backup.
+backup:
+  # s3://BUCKET/PREFIX. Empty: no recorder.
+  to: ""
+  # age public keys. Empty: no encryption.
+  encryptTo: []
+  # Further flags of "ceteractl backup run", such as --retention=168h.
+  extraArgs: []
+  # If empty, it requests 100m of CPU and is limited to 512Mi of memory.
+  resources: {}
+
+# Starts a new release from a backup. A release that is already running ignores it.
+restore:
+  # s3://BUCKET/PREFIX. Empty: the cluster starts without keys.
+  from: ""
+  # An existing secret whose key "key.txt" is the age identity. It is needed only during the installation.
+  identitySecretName: ""
+  # Flags of "ceteractl backup restore" that choose the moment, such as --to-time=2026-01-31T09:30:00Z. Empty: --to-latest.
+  args: []
+
+# The store of backup and restore.
+s3:
+  # Amazon's if empty.
+  endpoint: ""
+  region: ""
+  # An existing secret whose keys become variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  secretName: ""
+  # An existing service account, for credentials by workload identity.
+  serviceAccountName: ""
+  # An existing secret whose key "ca.crt" is the store's private CA.
+  caSecretName: ""
+  # Further variables, as in a container.
+  extraEnv: []
 
 persistence:
   size: 8Gi

@@ -1,3 +1,8 @@
+{{/*
+`helm upgrade --reuse-values` ignores the defaults of the new chart. The templates therefore accept the absence of
+every value that the first chart did not have.
+*/}}
+
 {{/* At most 52 characters, because Kubernetes appends a hash to a StatefulSet's name in a label. */}}
 {{- define "cetera.name" -}}
 {{- ternary .Release.Name (printf "%s-cetera" .Release.Name) (contains "cetera" .Release.Name) | trunc 52 | trimSuffix "-" -}}
@@ -21,7 +26,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{/* The URL scheme of tls.client or tls.peer. */}}
 {{- define "cetera.scheme" -}}
-{{ if .secretName }}https{{ else }}http{{ end }}
+{{ if or .secretName .certManager }}https{{ else }}http{{ end }}
+{{- end -}}
+
+{{/* The name of the TLS secret, or nothing without TLS. Takes the root context and "client" or "peer". */}}
+{{- define "cetera.tlsSecret" -}}
+{{- $root := index . 0 -}}
+{{- $side := index . 1 -}}
+{{- $tls := get $root.Values.tls $side -}}
+{{- if $tls.secretName -}}
+{{ $tls.secretName }}
+{{- else if $tls.certManager -}}
+{{ include "cetera.name" $root }}-{{ $side }}-tls
+{{- end -}}
 {{- end -}}
 
 {{- define "cetera.initialCluster" -}}
@@ -33,16 +50,20 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- join "," $members -}}
 {{- end -}}
 
-{{/*
-Refuses an upgrade that changes the peer URLs, unless it is confirmed: the cluster could lose its quorum, or split.
-The confirmation is a digest of the new URLs, so one that --reuse-values keeps does not allow the next change.
-*/}}
-{{- define "cetera.checkMembership" -}}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "cetera.name" .) -}}
-{{- $wanted := include "cetera.initialCluster" . -}}
-{{- $changed := ne (dig "metadata" "annotations" "cetera.dev/members" $wanted $live) $wanted -}}
-{{- $confirmation := printf "members-%s" (sha256sum $wanted | trunc 8) -}}
-{{- if and $changed (or (eq .Values.initialClusterState "new") (ne (.Values.confirmMembers | default "") $confirmation)) -}}
-{{- fail (printf "replicaCount, clusterDomain and tls.peer determine the members, which would become %s. Change the membership with etcdctl first, then set initialClusterState=existing,confirmMembers=%s" $wanted $confirmation) -}}
+{{- define "cetera.endpoints" -}}
+{{- $urls := list -}}
+{{- range until (int .Values.replicaCount) -}}
+{{- $urls = append $urls (printf "%s://%s-%d.%s:2379" (include "cetera.scheme" $.Values.tls.client) (include "cetera.name" $) . (include "cetera.domain" $)) -}}
 {{- end -}}
+{{- join "," $urls -}}
+{{- end -}}
+
+{{- define "cetera.claimSpec" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.persistence.storageClassName }}
+storageClassName: {{ . | quote }}
+{{- end }}
+resources:
+  requests:
+    storage: {{ .Values.persistence.size | quote }}
 {{- end -}}

@@ -10,7 +10,8 @@ metadata:
 spec:
   selector:
     matchLabels: {{- include "cetera.selector" . | nindent 6 }}
-      app.kubernetes.io/component: peers
+    matchExpressions:
+      - {key: app.kubernetes.io/component, operator: In, values: [peers, backup]}
   endpoints:
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval | quote }}

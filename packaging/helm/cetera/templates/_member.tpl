@@ -1,0 +1,120 @@
+{{/* The pod template of the members. It must not depend on replicaCount, or scaling would restart them. */}}
+{{- define "cetera.memberPod" -}}
+{{- $client := include "cetera.scheme" .Values.tls.client -}}
+{{- $peer := include "cetera.scheme" .Values.tls.peer -}}
+metadata:
+  labels: {{- include "cetera.labels" . | nindent 4 }}
+  {{- with .Values.podAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  {{- include "cetera.podSettings" . | nindent 2 }}
+  affinity:
+    podAntiAffinity:
+      {{- if eq .Values.antiAffinity "required" }}
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - topologyKey: kubernetes.io/hostname
+          labelSelector:
+            matchLabels: {{- include "cetera.selector" . | nindent 14 }}
+      {{- else }}
+      preferredDuringSchedulingIgnoredDuringExecution:
+        - weight: 100
+          podAffinityTerm:
+            topologyKey: kubernetes.io/hostname
+            labelSelector:
+              matchLabels: {{- include "cetera.selector" . | nindent 16 }}
+      {{- end }}
+  containers:
+    - name: cetera
+      {{- include "cetera.containerSettings" . | nindent 6 }}
+      command: [/usr/local/bin/etcd]
+      args:
+        - --autopilot
+        - --name=$(POD_NAME)
+        - --data-dir=/var/lib/etcd/data
+        - --listen-client-urls={{ $client }}://0.0.0.0:2379
+        - --listen-peer-urls={{ $peer }}://0.0.0.0:2380
+        - --listen-metrics-urls=http://0.0.0.0:2381
+        - --advertise-client-urls={{ $client }}://$(POD_NAME).{{ include "cetera.domain" . }}:2379
+        - --initial-advertise-peer-urls={{ $peer }}://$(POD_NAME).{{ include "cetera.domain" . }}:2380
+        - --initial-cluster=$(INITIAL_CLUSTER)
+        - --initial-cluster-state=$(INITIAL_CLUSTER_STATE)
+        - --initial-cluster-token={{ .Release.Namespace }}.{{ include "cetera.name" . }}
+        {{- if eq $client "https" }}
+        - --cert-file=/etc/cetera/client/tls.crt
+        - --key-file=/etc/cetera/client/tls.key
+        {{- if .Values.tls.client.requireCertificate }}
+        - --trusted-ca-file=/etc/cetera/client/ca.crt
+        - --client-cert-auth
+        {{- end }}
+        {{- end }}
+        {{- if eq $peer "https" }}
+        - --peer-cert-file=/etc/cetera/peer/tls.crt
+        - --peer-key-file=/etc/cetera/peer/tls.key
+        - --peer-trusted-ca-file=/etc/cetera/peer/ca.crt
+        - --peer-client-cert-auth
+        {{- end }}
+        {{- range .Values.extraArgs }}
+        - {{ . | quote }}
+        {{- end }}
+      env:
+        - name: POD_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.name
+        - name: ETCD_INITIAL_CLUSTER_RELEASE
+          value: {{ .Values.initialClusterRelease | quote }}
+        - name: INITIAL_CLUSTER
+          valueFrom:
+            configMapKeyRef: {name: {{ include "cetera.name" . }}-members, key: initialCluster}
+        - name: INITIAL_CLUSTER_STATE
+          valueFrom:
+            configMapKeyRef: {name: {{ include "cetera.name" . }}-members, key: initialClusterState}
+        {{- with (.Values.auth).rootSecretName }}
+        - {name: ETCD_JOIN_USER, value: root}
+        - name: ETCD_JOIN_PASSWORD
+          valueFrom:
+            secretKeyRef: {name: {{ . | quote }}, key: password}
+        {{- end }}
+        {{- with .Values.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      ports:
+        - {name: client, containerPort: 2379}
+        - {name: peer, containerPort: 2380}
+        - {name: metrics, containerPort: 2381}
+      # Liveness does not depend on a quorum, because a restart does not restore one.
+      startupProbe:
+        httpGet: {path: /livez, port: metrics}
+        periodSeconds: 2
+        timeoutSeconds: 5
+        failureThreshold: 300
+      livenessProbe:
+        httpGet: {path: /livez, port: metrics}
+        periodSeconds: 10
+        timeoutSeconds: 15
+        failureThreshold: 8
+      readinessProbe:
+        httpGet: {path: /readyz, port: metrics}
+        periodSeconds: 5
+        timeoutSeconds: 10
+      resources: {{- toYaml .Values.resources | nindent 8 }}
+      volumeMounts:
+        - {name: data, mountPath: /var/lib/etcd}
+        - {name: tmp, mountPath: /tmp}
+        {{- range $side := list "client" "peer" }}
+        {{- with include "cetera.tlsSecret" (list $ $side) }}
+        - {name: {{ $side }}-tls, mountPath: /etc/cetera/{{ $side }}, readOnly: true}
+        {{- end }}
+        {{- end }}
+  volumes:
+    - name: tmp
+      emptyDir: {}
+    {{- range $side := list "client" "peer" }}
+    {{- with include "cetera.tlsSecret" (list $ $side) }}
+    - name: {{ $side }}-tls
+      secret:
+        secretName: {{ . | quote }}
+    {{- end }}
+    {{- end }}
+{{- end -}}

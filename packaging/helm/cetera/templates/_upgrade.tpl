@@ -1,0 +1,69 @@
+{{/* These templates read the live objects. Without an API server, as in `helm template`, they find none. */}}
+
+{{/*
+The number of members before this upgrade, or 0. It comes from the annotation, because `kubectl scale` changes the
+number of pods but not the membership.
+*/}}
+{{- define "cetera.liveCount" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "cetera.name" .) -}}
+{{- dig "metadata" "annotations" "cetera.dev/members" "" $live | splitList "," | compact | len -}}
+{{- end -}}
+
+{{/* "true" if a member's pod is ready, which implies a quorum. Takes the root context and the ordinal. */}}
+{{- define "cetera.isReady" -}}
+{{- $root := index . 0 -}}
+{{- $pod := lookup "v1" "Pod" $root.Release.Namespace (printf "%s-%d" (include "cetera.name" $root) (index . 1)) -}}
+{{- if not (dig "metadata" "deletionTimestamp" "" $pod) -}}
+{{- range dig "status" "conditions" (list) $pod -}}
+{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "cetera.checkUpgrade" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "cetera.name" .) -}}
+{{- $annotations := dig "metadata" "annotations" (dict) $live -}}
+{{- with get $annotations "cetera.dev/members" -}}
+{{- include "cetera.checkPeerUrls" (list $ .) -}}
+{{- $template := get $annotations "cetera.dev/pod-template" -}}
+{{- $count := include "cetera.liveCount" $ | int -}}
+{{- if and (not $template) (ne $count (int $.Values.replicaCount)) -}}
+{{- fail (printf "the members do not run autopilot yet. Upgrade with replicaCount=%d first, then change it" $count) -}}
+{{- end -}}
+{{- if ne $template (include "cetera.memberPod" $ | sha256sum) -}}
+{{- include "cetera.checkRestart" $ -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Refuses an upgrade that changes the peer URLs of existing members, unless it is confirmed: the cluster could lose its
+quorum. The confirmation is a digest of the new URLs, so one that --reuse-values keeps does not allow the next change.
+Takes the root context and the live members.
+*/}}
+{{- define "cetera.checkPeerUrls" -}}
+{{- $root := index . 0 -}}
+{{- $wanted := include "cetera.initialCluster" $root -}}
+{{- $changed := ne (index . 1 | splitList "," | first) ($wanted | splitList "," | first) -}}
+{{- $confirmation := printf "members-%s" (sha256sum $wanted | trunc 8) -}}
+{{- if and $changed (or (eq $root.Values.initialClusterState "new") (ne ($root.Values.confirmMembers | default "") $confirmation)) -}}
+{{- fail (printf "clusterDomain and tls.peer determine the peer URLs, which would become %s. Change them with 'etcdctl member update' first, then set initialClusterState=existing,confirmMembers=%s" $wanted $confirmation) -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Refuses a rolling restart that would stop a member while another is down, unless it is confirmed for this revision.
+With parallel pod management, Kubernetes replaces pods from the highest ordinal down, and does not look at lower ones.
+*/}}
+{{- define "cetera.checkRestart" -}}
+{{- $confirmation := printf "revision-%d" .Release.Revision -}}
+{{- $down := "" -}}
+{{- range until (min (include "cetera.liveCount" .) .Values.replicaCount | int) -}}
+{{- $pod := printf "%s-%d" (include "cetera.name" $) . -}}
+{{- if not (include "cetera.isReady" (list $ .)) -}}
+{{- $down = $pod -}}
+{{- else if and $down (ne ($.Values.confirmRestart | default "") $confirmation) -}}
+{{- fail (printf "%s is not ready, and this upgrade would restart %s meanwhile. Wait until it is ready, or accept the loss of two members with confirmRestart=%s" $down $pod $confirmation) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
