@@ -15,6 +15,7 @@ import dev.cetera.tls.TestAuthority.Wish;
 import dev.cetera.version.Releases;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,14 +24,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The Helm chart: linted, installed through a real kube-apiserver, and run as three containers with what it renders.
-/// There is no kubelet.
+/// [ChartOperationsInteropTest] runs it under controllers.
 @Tag("interop")
 class ChartInteropTest {
     private static final String TLS = "--set=tls.client.secretName=client,tls.peer.secretName=peer";
     private static final String OPTIONS = "--set=serviceMonitor.enabled=true,serviceMonitor.labels.team=a"
             + ",antiAffinity=preferred,persistence.storageClassName=fast,priorityClassName=high,nodeSelector.disk=ssd"
             + ",tolerations[0].operator=Exists,imagePullSecrets[0].name=pull,podAnnotations.a=b"
-            + ",extraArgs[0]=--max-txn-ops=256,extraEnv[0].name=CETERA_JAVA_OPTS,extraEnv[0].value=-Xmx1g";
+            + ",extraArgs[0]=--max-txn-ops=256,extraEnv[0].name=CETERA_JAVA_OPTS,extraEnv[0].value=-Xmx1g"
+            + ",auth.rootSecretName=root,backup.to=s3://backups/a,backup.extraArgs[0]=--retention=1h"
+            + ",backup.resources.limits.memory=1Gi,s3.endpoint=https://s3.invalid,s3.region=a,s3.secretName=s3"
+            + ",s3.serviceAccountName=backup,s3.caSecretName=ca,s3.extraEnv[0].name=A,s3.extraEnv[0].value=b";
     /// The fields of the Prometheus operator's resource that the chart uses.
     private static final String SERVICE_MONITOR = """
             {"metadata": {"name": "servicemonitors.monitoring.coreos.com"},
@@ -62,10 +66,13 @@ class ChartInteropTest {
         var misspelled = helm("template CHART --set=tls.peer.secret=peer");
         assertThat(misspelled.exitCode()).isOne();
         assertThat(misspelled.log()).contains("'secret' not allowed");
+        var rendered = helm("template CHART --set=restore.from=s3://backups/a");
+        assertThat(rendered.exitCode()).isOne();
+        assertThat(rendered.log()).contains("restore.from needs 'helm install'");
     }
 
     @Test
-    void anApiServerAcceptsItAndAnUpgradeDoesNotChangeTheMembers() throws Exception {
+    void anApiServerAcceptsItAndAnUpgradeDoesNotChangeThePeerUrls() throws Exception {
         var api = apiServer();
         var definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
         assertThat(api.post(definitions, SERVICE_MONITOR)).isEqualTo(201);
@@ -89,20 +96,17 @@ class ChartInteropTest {
 
         var upgrade = "upgrade --namespace=strict plain CHART --set=";
         assertThat(helm(upgrade + "image.tag=next").result()).contains("REVISION: 2");
-        var scaled = helm(upgrade + "replicaCount=1");
-        assertThat(scaled.exitCode()).isOne();
-        assertThat(scaled.log()).contains("Change the membership with etcdctl first");
 
         var existing = "upgrade --namespace=strict plain CHART --reuse-values --set=initialClusterState=existing,";
-        for (var change : List.of("clusterDomain=other.local", "tls.peer.secretName=peer")) {
-            assertThat(confirmationFor(existing + change)).isNotEmpty();
-        }
-        var confirmed = "replicaCount=4," + confirmationFor(existing + "replicaCount=4");
+        assertThat(confirmationFor(existing + "tls.peer.secretName=peer")).isNotEmpty();
+        var confirmed = "clusterDomain=other.local," + confirmationFor(existing + "clusterDomain=other.local");
         assertThat(helm(upgrade + confirmed).exitCode())
                 .as("with the state new")
                 .isOne();
         assertThat(helm(existing + confirmed).result()).contains("REVISION: 3");
-        assertThat(confirmed).as("the kept confirmation").doesNotContain(confirmationFor(existing + "replicaCount=5"));
+        assertThat(confirmed)
+                .as("the kept confirmation")
+                .doesNotContain(confirmationFor(existing + "clusterDomain=third.local"));
     }
 
     /// Runs an upgrade that must be refused, and returns the setting that the refusal asks for.
@@ -129,8 +133,8 @@ class ChartInteropTest {
 
     @Test
     void threeContainersWithTheRenderedArgumentsFormAClusterWithTls() throws Exception {
-        var set = Yaml.parse(helm("template db CHART --namespace=prod --show-only=templates/statefulset.yaml " + TLS)
-                .result());
+        var set = render("statefulset", "");
+        var config = render("configmap", "");
         var spec = Yaml.at(set, "spec.template.spec.containers.0");
         var domain = Yaml.text(set, "spec.serviceName") + ".prod.svc.cluster.local";
         var sandbox = Container.prepare(evidence.closing(new Sandbox(evidence.directory())));
@@ -146,7 +150,7 @@ class ChartInteropTest {
         for (int i = 0; i < Yaml.at(set, "spec.replicas").getAsInt(); i++) {
             var name = Yaml.text(set, "metadata.name") + "-" + i;
             pods.add(new Container(sandbox, i + 1, user).named(name + "." + domain));
-            members.add(start(pods.get(i), spec, name));
+            members.add(start(pods.get(i), spec, config, name));
             // The first one is alive without a quorum, and before the names of its peers resolve.
             sandbox.awaitHealthy(members.get(i), probe(pods.get(i), spec, "startupProbe"));
         }
@@ -167,37 +171,42 @@ class ChartInteropTest {
                 .hasSize(3)
                 .allMatch(line -> line.contains(Releases.NEWEST.text()));
 
-        // A pod that has lost its volume, with the state that the installation guide sets.
-        members.get(2).terminate();
-        var joining = Yaml.parse(helm("template db CHART --namespace=prod --show-only=templates/statefulset.yaml " + TLS
-                        + ",initialClusterState=existing --set=extraArgs[0]=--data-dir=/var/lib/etcd/empty")
-                .result());
-        var empty = start(pods.get(2), Yaml.at(joining, "spec.template.spec.containers.0"), "db-cetera-2");
-        assertThat(empty.exitCode()).isOne();
-        assertThat(empty.log()).contains("has already been bootstrapped");
+        // The job of a scale-down, which reads the old count.
+        var leave = Yaml.at(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
+        start(new Container(sandbox, 1, user), leave, config, "leave").result();
+        assertThat(members.get(2).exitCode()).isZero();
+        assertThat(pods.get(0).etcdctl(tls + "0." + domain + ":2379 member list").lines())
+                .hasSize(2);
+    }
+
+    /// @param settings appended to those for TLS
+    private JsonElement render(String template, String settings) throws Exception {
+        return Yaml.parse(
+                helm("template db CHART --namespace=prod --show-only=templates/" + template + ".yaml " + TLS + settings)
+                        .result());
     }
 
     /// Does a kubelet's work for one pod.
-    private static Job start(Container pod, JsonElement spec, String name) throws Exception {
+    private static Job start(Container pod, JsonElement spec, JsonElement config, String name) throws Exception {
         for (var mount : Yaml.list(spec, "volumeMounts")) {
             var path = Yaml.text(mount, "mountPath");
             var _ = Yaml.text(mount, "name").endsWith("-tls") ? pod.readOnly("/srv/secret", path) : pod.volume(path);
         }
+        var variables = new HashMap<String, String>();
         for (var variable : Yaml.list(spec, "env")) {
-            boolean literal = variable.getAsJsonObject().has("value");
-            pod.variable(Yaml.text(variable, "name"), literal ? Yaml.text(variable, "value") : name);
+            var value = Yaml.has(variable, "value") ? Yaml.text(variable, "value") : name;
+            if (Yaml.has(variable, "valueFrom.configMapKeyRef")) {
+                value = Yaml.text(config, "data." + Yaml.text(variable, "valueFrom.configMapKeyRef.key"));
+            }
+            variables.put(Yaml.text(variable, "name"), value);
         }
-        return pod.start(Stream.concat(Yaml.texts(spec, "command").stream(), Yaml.texts(spec, "args").stream())
-                .map(argument -> argument.replace("$(POD_NAME)", name))
+        variables.forEach(pod::variable);
+        return pod.start(Stream.concat(Yaml.list(spec, "command").stream(), Yaml.listOrEmpty(spec, "args").stream())
+                .map(argument -> Yaml.expand(argument.getAsString(), variables))
                 .toList());
     }
 
     private static String probe(Container pod, JsonElement spec, String kind) {
-        var port = Yaml.list(spec, "ports").stream()
-                .filter(each -> Yaml.text(each, "name").equals(Yaml.text(spec, kind + ".httpGet.port")))
-                .findFirst()
-                .orElseThrow();
-        return "http://" + pod.address() + ":" + Yaml.at(port, "containerPort").getAsInt()
-                + Yaml.text(spec, kind + ".httpGet.path");
+        return "http://" + pod.address() + Yaml.probeTarget(spec, kind);
     }
 }

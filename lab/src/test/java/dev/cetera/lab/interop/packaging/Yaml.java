@@ -4,6 +4,8 @@ import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -19,13 +21,25 @@ final class Yaml {
 
     /// Returns the element at a path of keys and indexes, such as `spec.containers.0`.
     static JsonElement at(JsonElement root, String path) {
+        var element = find(root, path);
+        if (element == null) {
+            throw new AssertionError("no " + path + " in " + root);
+        }
+        return element;
+    }
+
+    static boolean has(JsonElement root, String path) {
+        return find(root, path) != null;
+    }
+
+    private static @Nullable JsonElement find(JsonElement root, String path) {
         var element = root;
         for (var step : path.split("\\.", -1)) {
             element = element.isJsonArray()
                     ? element.getAsJsonArray().get(Integer.parseInt(step))
                     : element.getAsJsonObject().get(step);
             if (element == null) {
-                throw new AssertionError("no " + path + " in " + root);
+                return null;
             }
         }
         return element;
@@ -41,5 +55,27 @@ final class Yaml {
 
     static List<String> texts(JsonElement root, String path) {
         return list(root, path).stream().map(JsonElement::getAsString).toList();
+    }
+
+    static List<JsonElement> listOrEmpty(JsonElement root, String path) {
+        return has(root, path) ? list(root, path) : List.of();
+    }
+
+    /// Replaces each `$(NAME)` in an argument of a container, as Kubernetes does.
+    static String expand(String argument, Map<String, String> variables) {
+        var result = argument;
+        for (var variable : variables.entrySet()) {
+            result = result.replace("$(" + variable.getKey() + ")", variable.getValue());
+        }
+        return result;
+    }
+
+    /// Returns the part of a probe's URL after the host, such as `:2381/readyz`.
+    static String probeTarget(JsonElement container, String probe) {
+        var port = list(container, "ports").stream()
+                .filter(each -> text(each, "name").equals(text(container, probe + ".httpGet.port")))
+                .findFirst()
+                .orElseThrow();
+        return ":" + at(port, "containerPort").getAsInt() + text(container, probe + ".httpGet.path");
     }
 }

@@ -1,0 +1,313 @@
+package dev.cetera.lab.interop.packaging;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import dev.cetera.lab.cluster.AgeKeyFile;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Minio;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Installs, scales, repairs and restores releases with Helm alone, under Kubernetes' own controllers. The pods are
+/// real processes of a [Kubelet].
+@Tag("interop")
+class ChartOperationsInteropTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final String WAIT = " --wait --timeout=" + PATIENCE.toSeconds() + "s";
+    /// A resource of cert-manager, without a schema.
+    private static final String DEFINITION = """
+            {"metadata": {"name": "PLURAL.cert-manager.io"},
+             "spec": {"group": "cert-manager.io", "scope": "Namespaced", "names": {"plural": "PLURAL", "kind": "KIND"},
+               "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema":
+                 {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}""";
+
+    @RegisterExtension
+    static final Evidence EVIDENCE = new Evidence();
+
+    private static ControlPlane plane;
+    private static Kubelet kubelet;
+
+    /// The name of the release, of its namespace and of its StatefulSet.
+    private String release = "";
+
+    private String scheme = "http";
+    private String credentials = "";
+
+    @BeforeAll
+    static void startKubernetes() throws Exception {
+        plane = new ControlPlane(EVIDENCE);
+        kubelet = EVIDENCE.closing(new Kubelet(plane, EVIDENCE.directory()));
+    }
+
+    @AfterEach
+    void uninstall() throws Exception {
+        helm("uninstall RELEASE --ignore-not-found").result();
+        Await.await("the end of the members", PATIENCE, () -> names("pods").stream()
+                .noneMatch(pod -> pod.matches(release + "-\\d")));
+    }
+
+    @Test
+    void aReleaseOfTheFirstChartUpgradesScalesAndHeals() throws Exception {
+        createNamespace("cetera-a");
+        var first = EVIDENCE.directory().resolve("first.tgz");
+        try (var in = requireNonNull(getClass().getResourceAsStream("chart-6b7a59f8.tgz"))) {
+            Files.copy(in, first);
+        }
+        helm("install RELEASE " + first + WAIT).result();
+        ctl("put key value");
+        ctl("user add root:secret");
+        ctl("auth enable");
+        credentials = " --user=root:secret";
+        createSecret("root", Map.of("password", "secret"));
+        var ids = memberIds(3);
+
+        var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT + " --set=";
+        assertThat(refusal(upgrade + "replicaCount=5")).contains("Upgrade with replicaCount=3 first");
+        kubelet.resetRecords();
+        helm(upgrade + "auth.rootSecretName=root").result();
+        assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
+        assertThat(kubelet.fewestReady()).isEqualTo(2);
+
+        kubelet.resetRecords();
+        helm(upgrade + "replicaCount=5").result();
+        assertThat(memberIds(5)).containsAll(ids);
+        helm(upgrade + "replicaCount=3").result();
+        assertThat(memberIds(3)).isEqualTo(ids);
+        assertThat(names("persistentvolumeclaims")).containsExactly(claim(0), claim(1), claim(2));
+        assertThat(kubelet.starts()).doesNotContain(pod(0), pod(1), pod(2));
+        assertThat(kubelet.fewestReady()).isEqualTo(3);
+
+        // The first pod is the one that could bootstrap a cluster, and the one that a rolling update does not wait for.
+        kubelet.hold(pod(0));
+        loseVolume(0);
+        var restart = "upgrade RELEASE CHART --reuse-values --dry-run=server --set=podAnnotations.a=b";
+        var refusal = refusal(restart);
+        assertThat(refusal).contains(pod(0) + " is not ready");
+        var confirmation = Pattern.compile("confirmRestart=revision-\\d+").matcher(refusal);
+        assertThat(confirmation.find()).as(refusal).isTrue();
+        helm(restart + "," + confirmation.group()).result();
+        kubelet.release(pod(0));
+        awaitReady(0);
+        assertThat(memberIds(3)).doesNotContain(ids.getFirst()).containsAll(ids.subList(1, 3));
+        assertThat(ctl("get key --consistency=s")).isEqualTo("key\nvalue");
+    }
+
+    @Test
+    void aReleaseWithCertificatesIsRecordedAndRestored() throws Exception {
+        createNamespace("cetera-b");
+        var store = EVIDENCE.closing(new Minio(EVIDENCE.directory())).start();
+        var key = AgeKeyFile.create(EVIDENCE.directory().resolve("key.txt"));
+        createSecret("s3", store.environment());
+        createSecret("identity", Map.of("key.txt", Files.readString(key.file())));
+        var backup = Minio.BUCKET + "/chart";
+        var install = "install RELEASE CHART --set=tls.client.certManager=true,tls.peer.certManager=true"
+                + ",s3.secretName=s3,backup.to=" + backup + ",backup.encryptTo[0]=" + key.recipient();
+        assertThat(refusal(install)).contains("needs cert-manager");
+        defineCertManager();
+        helm(install + ",replicaCount=2").result();
+        issueCertificate("client");
+        issueCertificate("peer");
+        scheme = "https";
+        credentials = " --cacert=DIR/ca.crt --cert=DIR/tls.crt --key=DIR/tls.key".replace("DIR", "/etc/cetera/client");
+        awaitReady(0);
+        ctl("put key recorded");
+        var log = new ArrayList<>(List.of("env"));
+        store.environment().forEach((name, value) -> log.add(name + "=" + value));
+        log.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
+        Await.await("the put in the backup", PATIENCE, () -> {
+            var list = kubelet.exec(pod(0), log);
+            return list.exitCode() == 0 && lastRevision(list.result()) >= 2;
+        });
+
+        uninstall();
+        var restore = install + ",replicaCount=2,restore.from=" + backup + WAIT;
+        assertThat(refusal(restore)).contains("the volume claims " + claim(0) + ", " + claim(1) + " exist");
+        delete("persistentvolumeclaims/" + claim(0));
+        delete("persistentvolumeclaims/" + claim(1));
+        Await.await("no claims", PATIENCE, () -> names("persistentvolumeclaims").isEmpty());
+        helm(restore + " --set=restore.identitySecretName=identity").result();
+        assertThat(ctl("get key")).isEqualTo("key\nrecorded");
+        delete("secrets/identity");
+
+        // A rollback removes the member and leaves its claim, on which a pod could not join again.
+        var grow = "upgrade RELEASE CHART --reuse-values --set=replicaCount=3" + WAIT;
+        var ids = memberIds(2);
+        helm(grow).result();
+        helm("rollback RELEASE 1" + WAIT).result();
+        assertThat(memberIds(2)).isEqualTo(ids);
+        Await.await("the end of the last pod", PATIENCE, () -> !names("pods").contains(pod(2)));
+        assertThat(names("persistentvolumeclaims")).contains(claim(2));
+        helm(grow).result();
+
+        ctl("put key later");
+        loseVolume(0);
+        awaitReady(0);
+        assertThat(memberIds(3)).doesNotContain(ids.getFirst()).contains(ids.getLast());
+        assertThat(ctl("get key --consistency=s")).isEqualTo("key\nlater");
+    }
+
+    private static long lastRevision(String list) {
+        return Yaml.at(JsonParser.parseString(list), "0.lastRevision").getAsLong();
+    }
+
+    // Helm
+
+    /// @param line arguments separated by spaces, in which RELEASE and CHART stand for the release and the chart
+    private Job helm(String line) throws Exception {
+        var chart = Program.repository().resolve("packaging/helm/cetera").toString();
+        return plane.helm(Stream.of((line + " --namespace RELEASE").split(" "))
+                .map(word -> word.equals("CHART") ? chart : word.replace("RELEASE", release))
+                .toList());
+    }
+
+    private String refusal(String line) throws Exception {
+        var refused = helm(line);
+        assertThat(refused.exitCode()).as(line).isOne();
+        return refused.log();
+    }
+
+    // Members
+
+    private String pod(int ordinal) {
+        return release + "-" + ordinal;
+    }
+
+    private String claim(int ordinal) {
+        return "data-" + pod(ordinal);
+    }
+
+    /// Runs `ceteractl` against the first member.
+    private String ctl(String line) throws Exception {
+        var endpoint = scheme + "://" + pod(0) + "." + release + "-peers." + release + ".svc.cluster.local:2379";
+        var command = "ceteractl --dial-timeout=1m --command-timeout=1m --endpoints=" + endpoint + credentials;
+        return kubelet.exec(pod(0), List.of((command + " " + line).split(" "))).result();
+    }
+
+    /// Checks that the members are exactly the first `count` pods, all voters, and returns their IDs in that order.
+    private List<String> memberIds(int count) throws Exception {
+        var members = Yaml.list(JsonParser.parseString(ctl("member list --write-out=json")), "members");
+        assertThat(members).hasSize(count).noneMatch(member -> Yaml.has(member, "isLearner"));
+        return IntStream.range(0, count)
+                .mapToObj(ordinal -> Yaml.text(find(members, "name", pod(ordinal)), "ID"))
+                .toList();
+    }
+
+    private void awaitReady(int ordinal) {
+        Await.await(pod(ordinal) + " is ready", PATIENCE, () -> plane.get(path("pods/" + pod(ordinal)))
+                .filter(pod -> Yaml.listOrEmpty(pod, "status.conditions").stream()
+                        .anyMatch(condition -> Yaml.text(condition, "type").equals("Ready")
+                                && Yaml.text(condition, "status").equals("True")))
+                .isPresent());
+    }
+
+    /// Deletes a claim and its pod, and waits until that pod is gone.
+    private void loseVolume(int ordinal) throws Exception {
+        var path = path("pods/" + pod(ordinal));
+        var uid = Yaml.text(plane.get(path).orElseThrow(), "metadata.uid");
+        delete("persistentvolumeclaims/" + claim(ordinal));
+        delete("pods/" + pod(ordinal));
+        Await.await("the end of " + pod(ordinal), PATIENCE, () -> plane.get(path)
+                .filter(pod -> Yaml.text(pod, "metadata.uid").equals(uid))
+                .isEmpty());
+    }
+
+    // Kubernetes objects
+
+    private String path(String object) {
+        return "/api/v1/namespaces/" + release + "/" + object;
+    }
+
+    private List<String> names(String resource) throws Exception {
+        return plane.list(path(resource)).stream()
+                .map(object -> Yaml.text(object, "metadata.name"))
+                .toList();
+    }
+
+    private void delete(String object) throws Exception {
+        assertThat(plane.send("DELETE", path(object), "")).as(object).isPresent();
+    }
+
+    private static void create(String path, String json) throws Exception {
+        assertThat(plane.send("POST", path, json)).as(path).isPresent();
+    }
+
+    /// The API server rejects every pod in it that does not meet the restricted Pod Security Standard.
+    private void createNamespace(String name) throws Exception {
+        release = name;
+        var labels = Map.of("pod-security.kubernetes.io/enforce", "restricted");
+        create("/api/v1/namespaces", new Gson().toJson(Map.of("metadata", Map.of("name", name, "labels", labels))));
+        Await.await("the service account", PATIENCE, () -> !names("serviceaccounts").isEmpty());
+    }
+
+    private void createSecret(String name, Map<String, String> data) throws Exception {
+        create(path("secrets"), new Gson().toJson(Map.of("metadata", Map.of("name", name), "stringData", data)));
+    }
+
+    private static JsonElement find(List<JsonElement> objects, String field, String value) {
+        return objects.stream()
+                .filter(object -> Yaml.text(object, field).equals(value))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no " + field + " " + value + " in " + objects));
+    }
+
+    // A stand-in for cert-manager
+
+    private static void defineCertManager() throws Exception {
+        for (var kind : Map.of("issuers", "Issuer", "certificates", "Certificate").entrySet()) {
+            create(
+                    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+                    DEFINITION.replace("PLURAL", kind.getKey()).replace("KIND", kind.getValue()));
+        }
+        Await.await("cert-manager's resources", Cluster.PATIENCE, () -> plane.get("/apis/cert-manager.io/v1")
+                .filter(group -> Yaml.list(group, "resources").size() == 2)
+                .isPresent());
+    }
+
+    /// Follows one side's certificate to its self-signed CA, and writes its secret with the requested names.
+    private void issueCertificate(String side) throws Exception {
+        var group = "/apis/cert-manager.io/v1/namespaces/" + release;
+        var certificates = plane.list(group + "/certificates");
+        var issuers = plane.list(group + "/issuers");
+        var leaf = find(certificates, "metadata.name", release + "-" + side);
+        var issuer = find(issuers, "metadata.name", Yaml.text(leaf, "spec.issuerRef.name"));
+        var ca = find(certificates, "spec.secretName", Yaml.text(issuer, "spec.ca.secretName"));
+        assertThat(Yaml.at(ca, "spec.isCA").getAsBoolean()).isTrue();
+        assertThat(Yaml.has(find(issuers, "metadata.name", Yaml.text(ca, "spec.issuerRef.name")), "spec.selfSigned"))
+                .isTrue();
+        assertThat(Yaml.texts(leaf, "spec.usages")).contains("server auth", "client auth");
+
+        Path directory = Files.createDirectory(EVIDENCE.directory().resolve(side + "-certificates"));
+        var authority = new TestAuthority(directory, Yaml.text(ca, "spec.commonName"));
+        var names = Yaml.texts(leaf, "spec.dnsNames").stream()
+                .map(name -> "DNS:" + name)
+                .toArray(String[]::new);
+        var signed = authority.sign("leaf", Wish.of(Yaml.text(leaf, "spec.commonName"), names));
+        createSecret(
+                Yaml.text(leaf, "spec.secretName"),
+                Map.of(
+                        "ca.crt", Files.readString(authority.file()),
+                        "tls.crt", Files.readString(signed.certificate()),
+                        "tls.key", Files.readString(signed.key())));
+    }
+}
