@@ -175,7 +175,9 @@ class ChartInteropTest {
         var leave = Yaml.at(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
         start(new Container(sandbox, 1, user), leave, config, "leave").result();
         assertThat(members.get(2).exitCode()).isZero();
-        assertThat(pods.get(0).etcdctl(tls + "0." + domain + ":2379 member list").lines())
+        assertThat(pods.get(0)
+                        .etcdctl(tls + "0." + domain + ":2379 member list")
+                        .lines())
                 .hasSize(2);
     }
 

@@ -63,8 +63,10 @@ class ChartOperationsInteropTest {
     @AfterEach
     void uninstall() throws Exception {
         helm("uninstall RELEASE --ignore-not-found").result();
-        Await.await("the end of the members", PATIENCE, () -> names("pods").stream()
-                .noneMatch(pod -> pod.matches(release + "-\\d")));
+        Await.await(
+                "the end of the members",
+                PATIENCE,
+                () -> names("pods").stream().noneMatch(pod -> pod.matches(release + "-\\d")));
     }
 
     @Test
@@ -214,11 +216,15 @@ class ChartOperationsInteropTest {
     }
 
     private void awaitReady(int ordinal) {
-        Await.await(pod(ordinal) + " is ready", PATIENCE, () -> plane.get(path("pods/" + pod(ordinal)))
-                .filter(pod -> Yaml.listOrEmpty(pod, "status.conditions").stream()
-                        .anyMatch(condition -> Yaml.text(condition, "type").equals("Ready")
-                                && Yaml.text(condition, "status").equals("True")))
-                .isPresent());
+        Await.await(
+                pod(ordinal) + " is ready",
+                PATIENCE,
+                () -> plane.get(path("pods/" + pod(ordinal)))
+                        .filter(pod -> Yaml.listOrEmpty(pod, "status.conditions").stream()
+                                .anyMatch(condition -> Yaml.text(condition, "type")
+                                                .equals("Ready")
+                                        && Yaml.text(condition, "status").equals("True")))
+                        .isPresent());
     }
 
     /// Deletes a claim and its pod, and waits until that pod is gone.
@@ -227,9 +233,12 @@ class ChartOperationsInteropTest {
         var uid = Yaml.text(plane.get(path).orElseThrow(), "metadata.uid");
         delete("persistentvolumeclaims/" + claim(ordinal));
         delete("pods/" + pod(ordinal));
-        Await.await("the end of " + pod(ordinal), PATIENCE, () -> plane.get(path)
-                .filter(pod -> Yaml.text(pod, "metadata.uid").equals(uid))
-                .isEmpty());
+        Await.await(
+                "the end of " + pod(ordinal),
+                PATIENCE,
+                () -> plane.get(path)
+                        .filter(pod -> Yaml.text(pod, "metadata.uid").equals(uid))
+                        .isEmpty());
     }
 
     // Kubernetes objects
@@ -257,7 +266,8 @@ class ChartOperationsInteropTest {
         release = name;
         var labels = Map.of("pod-security.kubernetes.io/enforce", "restricted");
         create("/api/v1/namespaces", new Gson().toJson(Map.of("metadata", Map.of("name", name, "labels", labels))));
-        Await.await("the service account", PATIENCE, () -> !names("serviceaccounts").isEmpty());
+        Await.await(
+                "the service account", PATIENCE, () -> !names("serviceaccounts").isEmpty());
     }
 
     private void createSecret(String name, Map<String, String> data) throws Exception {
@@ -274,14 +284,18 @@ class ChartOperationsInteropTest {
     // A stand-in for cert-manager
 
     private static void defineCertManager() throws Exception {
-        for (var kind : Map.of("issuers", "Issuer", "certificates", "Certificate").entrySet()) {
+        for (var kind :
+                Map.of("issuers", "Issuer", "certificates", "Certificate").entrySet()) {
             create(
                     "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
                     DEFINITION.replace("PLURAL", kind.getKey()).replace("KIND", kind.getValue()));
         }
-        Await.await("cert-manager's resources", Cluster.PATIENCE, () -> plane.get("/apis/cert-manager.io/v1")
-                .filter(group -> Yaml.list(group, "resources").size() == 2)
-                .isPresent());
+        Await.await(
+                "cert-manager's resources",
+                Cluster.PATIENCE,
+                () -> plane.get("/apis/cert-manager.io/v1")
+                        .filter(group -> Yaml.list(group, "resources").size() == 2)
+                        .isPresent());
     }
 
     /// Follows one side's certificate to its self-signed CA, and writes its secret with the requested names.

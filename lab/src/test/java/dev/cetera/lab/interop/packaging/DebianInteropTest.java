@@ -82,12 +82,14 @@ class DebianInteropTest {
         sandbox.run("ceteractl put key value");
 
         var recorder = sandbox.start(START_UNIT, "cetera-backup");
-        var restore = "ceteractl backup restore --from /var/lib/cetera-backup/backup --to-latest --data-dir /srv/restored";
+        var restore =
+                "ceteractl backup restore --from /var/lib/cetera-backup/backup --to-latest --data-dir /srv/restored";
         Await.await(
                 "a snapshot",
                 Duration.ofMinutes(1),
                 () -> !recorder.isAlive()
-                        || !sandbox.run("find /var/lib/cetera-backup/backup -name '*.db.age'").isEmpty());
+                        || !sandbox.run("find /var/lib/cetera-backup/backup -name '*.db.age'")
+                                .isEmpty());
         assertThat(recorder.isAlive()).as(recorder.log()).isTrue();
         assertThat(sandbox.run(restore + " --identity /shared/key.txt")).contains("Restored 1 key");
     }

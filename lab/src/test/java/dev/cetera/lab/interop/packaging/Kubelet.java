@@ -280,7 +280,8 @@ final class Kubelet implements AutoCloseable {
                 }
                 Files.createDirectories(source);
                 if (Yaml.has(volume, "secret")) {
-                    for (var entry : secret(Yaml.text(volume, "secret.secretName")).entrySet()) {
+                    for (var entry :
+                            secret(Yaml.text(volume, "secret.secretName")).entrySet()) {
                         Files.writeString(source.resolve(entry.getKey()), entry.getValue());
                     }
                 }
