@@ -62,7 +62,9 @@ class AutopilotInteropTest {
         }
 
         var survivor = cluster.member(2);
-        cluster.members().forEach(Member::kill);
+        for (var member : cluster.members()) {
+            member.kill();
+        }
         for (var member : cluster.others(survivor)) {
             wipe(member);
             long logged = member.logLength();
