@@ -136,6 +136,7 @@ final class FlagTargets {
         return switch (outcome) {
             case Outcome.Run run -> "run, notes " + Math.min(3, run.notes().size());
             case Outcome.Proxy proxy -> "proxy " + proxy.command();
+            case Outcome.Dev _ -> "dev";
             case Outcome.Print _ -> "print";
             case Outcome.Unreadable(var message, var _) -> "unreadable " + messagePrefix(message);
             case Outcome.Contradiction(var message, var _, var _) -> "contradiction " + messagePrefix(message);

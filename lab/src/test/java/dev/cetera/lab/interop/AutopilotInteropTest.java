@@ -62,23 +62,22 @@ class AutopilotInteropTest {
         }
 
         var survivor = cluster.member(2);
-        for (var member : cluster.members()) {
+        for (var member : cluster.others(survivor)) {
             member.kill();
         }
-        for (var member : cluster.others(survivor)) {
-            wipe(member);
-            long logged = member.logLength();
-            member.launch(OURS);
-            cluster.eventually("it waits", () -> member.logFrom(logged).contains("waiting for a running member"));
-        }
-        survivor.launch(OURS);
-        cluster.eventually("the recovery command is named", () -> {
+        cluster.eventually("the status names the recovery command", () -> {
             var status = ctl(survivor).run("cluster status");
             return status.code() == 1 && status.out().contains("--force-new-cluster");
         });
         assertThat(ctl(survivor).doctor("").messages("autopilot"))
                 .anyMatch(message -> message.contains("--force-new-cluster"));
         assertThat(ctl(survivor).run("cluster leave m1 --if-present").err()).contains("no quorum");
+        survivor.kill();
+        for (var member : cluster.others(survivor)) {
+            wipe(member);
+            launchUntilLogged(cluster, member, "waiting for a running member");
+        }
+        launchUntilLogged(cluster, survivor, "--force-new-cluster");
         survivor.kill();
         survivor.start(OURS, "--force-new-cluster");
         awaitHealthyVoters(cluster, survivor, 3);
@@ -200,6 +199,12 @@ class AutopilotInteropTest {
         assertThat(cluster.status(member).getDbSize()).isLessThan(quota);
         assertThat(ctl(member).ok("get --prefix key --keys-only").lines().filter(line -> !line.isEmpty()))
                 .hasSize(100);
+    }
+
+    private static void launchUntilLogged(Cluster cluster, Member member, String message) throws IOException {
+        long logged = member.logLength();
+        member.launch(OURS);
+        cluster.eventually("it logs " + message, () -> member.logFrom(logged).contains(message));
     }
 
     private Member join(Member contact, String name) throws IOException {
