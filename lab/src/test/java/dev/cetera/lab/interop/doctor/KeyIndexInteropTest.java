@@ -1,6 +1,6 @@
 package dev.cetera.lab.interop.doctor;
 
-import static dev.cetera.lab.interop.doctor.Ceteractl.onDirectories;
+import static dev.cetera.lab.interop.Ceteractl.onDirectories;
 import static dev.cetera.lab.interop.doctor.LiveDoctorInteropTest.FAST_START;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
