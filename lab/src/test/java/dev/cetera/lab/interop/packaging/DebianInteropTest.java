@@ -88,7 +88,7 @@ class DebianInteropTest {
                 "a snapshot",
                 Duration.ofMinutes(1),
                 () -> !recorder.isAlive()
-                        || !sandbox.run("find /var/lib/cetera-backup/backup -name '*.db.age'")
+                        || !sandbox.run("find /var/lib/cetera-backup/backup -name '*.db.age' 2>/dev/null || true")
                                 .isEmpty());
         assertThat(recorder.isAlive()).as(recorder.log()).isTrue();
         assertThat(sandbox.run(restore + " --identity /shared/key.txt")).contains("Restored 1 key");
