@@ -302,6 +302,16 @@ public final class Store implements Closeable {
 
     /// Calls a function with the latest view, whose index files stay open until it returns.
     <T extends @Nullable Object> T withView(ViewFunction<T> function) throws IOException {
+        var current = retainView();
+        try {
+            return function.apply(current);
+        } finally {
+            current.index().release();
+        }
+    }
+
+    /// Returns the latest view. The caller must release its index.
+    View retainView() throws IOException {
         var current = view;
         while (!current.index().retain()) {
             if (closed) {
@@ -309,11 +319,7 @@ public final class Store implements Closeable {
             }
             current = view;
         }
-        try {
-            return function.apply(current);
-        } finally {
-            current.index().release();
-        }
+        return current;
     }
 
     /// Like [#withView], but repeats the call until it returns a result.

@@ -108,6 +108,22 @@ public final class KeyValue {
         return (long) lengthOf(KEY) + lengthOf(VALUE);
     }
 
+    /// Returns [#contentBytes] of a record from its encoded size and its other fields, without reading it.
+    public static long contentBytes(
+            int encodedBytes, int keyBytes, long createRevision, long modRevision, long version, long lease) {
+        int valueField = encodedBytes
+                - listedBytes(keyBytes)
+                - varintFieldSize(createRevision)
+                - varintFieldSize(modRevision)
+                - varintFieldSize(version)
+                - varintFieldSize(lease);
+        int valueBytes = Math.max(0, valueField - 2);
+        while (valueBytes > 0 && listedBytes(valueBytes) > valueField) {
+            valueBytes--; // the length takes more than one byte
+        }
+        return (long) keyBytes + valueBytes;
+    }
+
     public long createRevision() {
         return varintOf(CREATE_REVISION);
     }

@@ -55,6 +55,10 @@ final class EncodedEvent {
         return new EncodedEvent(head, kv, middle, last);
     }
 
+    byte[] key() {
+        return KeyValue.of(kv).key();
+    }
+
     long size() {
         return (long) head.length + kv.length + middle.length + previous.length;
     }

@@ -25,6 +25,9 @@ public final class Events {
     /// The result of [#split], cached in the same way.
     private volatile @Nullable List<Events> parts;
 
+    /// The result of [#firstKey], cached in the same way.
+    private volatile byte @Nullable [] firstKey;
+
     Events(List<EncodedEvent> list) {
         this.list = List.copyOf(list);
         long sum = 0;
@@ -40,6 +43,16 @@ public final class Events {
 
     public boolean isEmpty() {
         return list.isEmpty();
+    }
+
+    /// Returns the key of the first event, which the caller must not modify.
+    public byte[] firstKey() {
+        var key = firstKey;
+        if (key == null) {
+            key = list.getFirst().key();
+            firstKey = key;
+        }
+        return key;
     }
 
     /// Returns the size of the encoded `events` fields in bytes.
