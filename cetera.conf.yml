@@ -231,6 +231,24 @@ metrics: basic
 # Additional URLs that serve only /metrics, /health, /livez and /readyz.
 listen-metrics-urls: ""
 
+# ---- Usage and tracing ----
+
+# Path segments of the prefixes in `ceteractl top`.
+usage-prefix-depth: 2
+# A file with quotas and rate limits; see docs/usage.md.
+limits-file: ""
+# The audit log: a file, or - for standard output. It is rotated at maxsize MiB, and maxbackup old files are retained.
+audit-log-path: ""
+audit-log-reads: false
+audit-log-maxsize: 100
+audit-log-maxbackup: 10
+# Export OpenTelemetry traces by OTLP over gRPC. The rate is per million requests that have no trace context.
+enable-distributed-tracing: false
+distributed-tracing-address: localhost:4317
+distributed-tracing-service-name: etcd
+distributed-tracing-instance-id: ""
+distributed-tracing-sampling-rate: 0
+
 # ---- Recovery and experimental settings ----
 
 # Remove all other members and continue alone. Use it for one start only, after a permanent loss of quorum.

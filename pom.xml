@@ -65,6 +65,9 @@
     <awssdk.version>2.59.7</awssdk.version>
     <slf4j.version>2.0.20</slf4j.version>
     <jagged.version>1.0.0</jagged.version>
+    <datasketches.version>9.1.0</datasketches.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
     <bouncycastle.version>1.84</bouncycastle.version>

@@ -134,6 +134,10 @@ public enum Refusal {
     /// Specific to Cetera: the member's state differs from that of the majority. Clients should use another member.
     DIVERGED(Code.UNAVAILABLE, "etcdserver: member has diverged from the cluster");
 
+    /// The start of the message with which a Cetera member refuses a request that exceeds one of its configured limits.
+    /// The code is `RESOURCE_EXHAUSTED`, the rest of the message names the limit, and the request was not proposed.
+    public static final String LIMIT_EXCEEDED = "etcdserver: limit exceeded: ";
+
     private final Code code;
     private final String text;
 

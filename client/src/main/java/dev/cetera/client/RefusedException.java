@@ -56,7 +56,10 @@ public sealed class RefusedException extends EtcdException permits CompactedExce
     private static Fate fateOf(Code code, String text) {
         var refusal = refusalOf(text);
         if (refusal == null) {
-            return code == Code.INVALID_ARGUMENT || code == Code.FAILED_PRECONDITION || code == Code.NOT_FOUND
+            return code == Code.INVALID_ARGUMENT
+                            || code == Code.FAILED_PRECONDITION
+                            || code == Code.NOT_FOUND
+                            || text.startsWith(Refusal.LIMIT_EXCEEDED)
                     ? Fate.NOT_APPLIED
                     : Fate.UNKNOWN;
         }

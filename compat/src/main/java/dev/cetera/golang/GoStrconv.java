@@ -118,6 +118,18 @@ public final class GoStrconv {
         return out.append('"').toString();
     }
 
+    /// Like [#quote(ByteString)], without the enclosing quotes.
+    public static String escape(ByteString bytes) {
+        for (int i = 0; i < bytes.size(); i++) {
+            byte each = bytes.byteAt(i);
+            if (each < ' ' || each > '~' || each == '"' || each == '\\') {
+                var quoted = quote(bytes);
+                return quoted.substring(1, quoted.length() - 1);
+            }
+        }
+        return bytes.toString(StandardCharsets.ISO_8859_1);
+    }
+
     /// Escapes every byte: `\x66\x6f`.
     public static String hex(ByteString bytes) {
         var out = new StringBuilder();

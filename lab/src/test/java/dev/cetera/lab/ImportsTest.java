@@ -35,6 +35,7 @@ class ImportsTest {
             node.engine node.autopilot
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
+            usage limits audit tracing
             net http http.ops http.json http.v2 http2 listener discovery
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2

@@ -139,6 +139,23 @@ public final class MemberSetting {
     static final Setting<Boolean> ENABLE_PPROF = Setting.bool("enable-pprof");
     static final Setting<String> METRICS = Setting.text("metrics");
     static final Setting<String> LISTEN_METRICS_URLS = Setting.text("listen-metrics-urls");
+    public static final Setting<Boolean> ENABLE_DISTRIBUTED_TRACING = Setting.bool("enable-distributed-tracing");
+    public static final Setting<String> DISTRIBUTED_TRACING_ADDRESS = Setting.text("distributed-tracing-address");
+    public static final Setting<String> DISTRIBUTED_TRACING_SERVICE_NAME =
+            Setting.text("distributed-tracing-service-name");
+    public static final Setting<String> DISTRIBUTED_TRACING_INSTANCE_ID =
+            Setting.text("distributed-tracing-instance-id");
+    public static final Setting<Long> DISTRIBUTED_TRACING_SAMPLING_RATE =
+            Setting.signed("distributed-tracing-sampling-rate");
+
+    // Usage
+
+    public static final Setting<Long> USAGE_PREFIX_DEPTH = Setting.signed("usage-prefix-depth");
+    public static final Setting<String> LIMITS_FILE = Setting.text("limits-file");
+    public static final Setting<String> AUDIT_LOG_PATH = Setting.text("audit-log-path");
+    public static final Setting<Boolean> AUDIT_LOG_READS = Setting.bool("audit-log-reads");
+    public static final Setting<Long> AUDIT_LOG_MAXSIZE = Setting.signed("audit-log-maxsize");
+    public static final Setting<Long> AUDIT_LOG_MAXBACKUP = Setting.signed("audit-log-maxbackup");
 
     private MemberSetting() {}
 }

@@ -1,16 +1,12 @@
 package dev.cetera.config;
 
-import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.INT64;
-import static dev.cetera.config.FlagSpec.Kind.STRING;
-import static dev.cetera.config.FlagSpec.Support.IGNORED;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
 import static dev.cetera.config.FlagSpec.Support.SETTING;
 import static dev.cetera.config.FlagSpec.flag;
 
 import java.util.List;
 
-/// The [ServerFlags] entries for logging, metrics, profiling and tracing. Stateless.
+/// The [ServerFlags] entries for logging, metrics, profiling, tracing and usage. Stateless.
 final class MonitoringFlags {
     private MonitoringFlags() {}
 
@@ -86,15 +82,44 @@ final class MonitoringFlags {
 
     static List<FlagSpec> tracing() {
         return List.of(
-                flag("enable-distributed-tracing", BOOL, "false", IGNORED, "Export OpenTelemetry traces."),
+                flag(MemberSetting.ENABLE_DISTRIBUTED_TRACING, "false", SETTING, "Export OpenTelemetry traces."),
                 flag(
-                        "distributed-tracing-address",
-                        STRING,
+                        MemberSetting.DISTRIBUTED_TRACING_ADDRESS,
                         "localhost:4317",
-                        IGNORED,
-                        "Address of the trace collector."),
-                flag("distributed-tracing-service-name", STRING, "etcd", IGNORED, "Service name in traces."),
-                flag("distributed-tracing-instance-id", STRING, "", IGNORED, "Instance ID in traces."),
-                flag("distributed-tracing-sampling-rate", INT64, "0", IGNORED, "Spans sampled per million."));
+                        SETTING,
+                        "Host and port of the collector, which takes OTLP over gRPC without TLS."),
+                flag(MemberSetting.DISTRIBUTED_TRACING_SERVICE_NAME, "etcd", SETTING, "Service name in traces."),
+                flag(MemberSetting.DISTRIBUTED_TRACING_INSTANCE_ID, "", SETTING, "Instance ID in traces."),
+                flag(
+                        MemberSetting.DISTRIBUTED_TRACING_SAMPLING_RATE,
+                        "0",
+                        SETTING,
+                        "Requests sampled per million, among those without a trace context."));
+    }
+
+    static List<FlagSpec> usage() {
+        return List.of(
+                flag(
+                        MemberSetting.USAGE_PREFIX_DEPTH,
+                        "2",
+                        SETTING,
+                        "Path segments of the prefixes in 'ceteractl top', from 1 to 16 (Cetera only)."),
+                flag(
+                        MemberSetting.LIMITS_FILE,
+                        "",
+                        SETTING,
+                        "YAML file with quotas and rate limits, reloaded when it changes (Cetera only)."),
+                flag(
+                        MemberSetting.AUDIT_LOG_PATH,
+                        "",
+                        SETTING,
+                        "File of the audit log, or '-' for standard output (Cetera only)."),
+                flag(MemberSetting.AUDIT_LOG_READS, "false", SETTING, "Also write reads to the audit log."),
+                flag(MemberSetting.AUDIT_LOG_MAXSIZE, "100", SETTING, "Size in MiB at which the audit log is rotated."),
+                flag(
+                        MemberSetting.AUDIT_LOG_MAXBACKUP,
+                        "10",
+                        SETTING,
+                        "Number of rotated audit logs to retain; 0 retains all."));
     }
 }

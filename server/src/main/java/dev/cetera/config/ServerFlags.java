@@ -121,6 +121,7 @@ final class ServerFlags {
         groups.put("unsafe", StorageFlags.unsafe());
         groups.put("profiling", MonitoringFlags.profiling());
         groups.put("tracing", MonitoringFlags.tracing());
+        groups.put("usage", MonitoringFlags.usage());
         groups.put("auth", SecurityFlags.auth());
         groups.put("experimental", experimental());
         groups.put(

@@ -48,7 +48,7 @@ public final class Setting<T> {
         return new Setting<>(name, Kind.LIST);
     }
 
-    String name() {
+    public String name() {
         return name;
     }
 

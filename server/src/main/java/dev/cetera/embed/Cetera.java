@@ -153,6 +153,7 @@ public final class Cetera implements AutoCloseable {
             Consumer<Throwable> fatal,
             BooleanSupplier cancelled)
             throws IOException {
+        Interceptors.check(config.settings());
         return config.settings().get(MemberSetting.AUTOPILOT)
                 ? JoinStep.start(config, cancelled, () -> start(config, factory, logLevel, fatal))
                 : start(config, factory, logLevel, fatal);
@@ -231,7 +232,7 @@ public final class Cetera implements AutoCloseable {
                         .toList());
         listeners.logClientTls();
         serveMetrics(listeners, node);
-        var all = new Services(node, limits, metrics, running.services(), certificates());
+        var all = new Services(node, limits, metrics, running.services(), certificates(), running.interceptor());
         services = all;
         if (FeatureGate.STOP_GRPC_SERVICE_ON_DEFRAG.isOn(config.settings())) {
             all.reportDefragmentation();
@@ -246,7 +247,7 @@ public final class Cetera implements AutoCloseable {
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(client::disconnect);
         var _ = running.ready()
-                .thenRun(() -> serve(node, client, forClients, logLevel))
+                .thenRun(() -> serve(running, client, forClients, logLevel))
                 .whenComplete((_, failed) -> {
                     if (failed != null) {
                         var cause = failed instanceof CompletionException ? failed.getCause() : failed;
@@ -312,8 +313,16 @@ public final class Cetera implements AutoCloseable {
         return services;
     }
 
-    private void serve(Node node, MuxListener client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
-        v2 = new V2Api(node, config.settings(), config.security().clients().demand(), metrics.v2, TimeSource.system());
+    private void serve(
+            NodeFactory.Running running, MuxListener client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
+        var node = running.node();
+        v2 = new V2Api(
+                node,
+                config.settings(),
+                config.security().clients().demand(),
+                metrics.v2,
+                TimeSource.system(),
+                running.interceptor());
         var router = OpsRoutes.client(node, metrics, logLevel);
         try {
             client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);

@@ -12,6 +12,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
+import dev.cetera.mvcc.KeySizes;
 import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
 import dev.cetera.node.bootstrap.FirstStart;
@@ -21,6 +22,7 @@ import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.watch.WatchContext;
 import dev.cetera.rpc.watch.WatchFeed;
 import dev.cetera.rpc.watch.WatchLoop;
@@ -35,6 +37,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -48,8 +51,11 @@ final class DiskMember implements NodeFactory.Running {
     private final WatchLoop watches;
     private final RpcLimits limits;
     private final Reclaimer reclaimer;
+    private final Interceptors interceptors;
 
-    private DiskMember(MemberRuntime member, WatchLoop watches, RpcLimits limits, Reclaimer reclaimer) {
+    private DiskMember(
+            MemberRuntime member, WatchLoop watches, RpcLimits limits, Reclaimer reclaimer, Interceptors interceptors) {
+        this.interceptors = interceptors;
         this.reclaimer = reclaimer;
         this.member = member;
         this.watches = watches;
@@ -60,16 +66,17 @@ final class DiskMember implements NodeFactory.Running {
             throws IOException {
         var nodeMetrics = new PrometheusNodeMetrics(metrics);
         var feed = new WatchFeed();
+        var listeners = new CopyOnWriteArrayList<ChangeListener>(List.of(feed));
         var changed = new ChangeListener() {
             @Override
             public void accept(Changes changes) {
                 nodeMetrics.count(changes);
-                feed.accept(changes);
+                listeners.forEach(listener -> listener.accept(changes));
             }
 
             @Override
             public void restart(long revision) {
-                feed.restart(revision);
+                listeners.forEach(listener -> listener.restart(revision));
             }
         };
         var security = config.security();
@@ -95,10 +102,12 @@ final class DiskMember implements NodeFactory.Running {
                     tuning.disk(reclaimer.disk()), settings, changed, tuning.environment(environment));
             var limits =
                     new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
+            var interceptors = new Interceptors(
+                    config.settings(), metrics, member.node(), new KeySizes(member.store()), listeners::add);
             var watches = watches(member, feed, config, limits);
             nodeMetrics.follow(member, watches, settings);
             started = true;
-            return new DiskMember(member, watches, limits, reclaimer);
+            return new DiskMember(member, watches, limits, reclaimer, interceptors);
         } finally {
             if (!started) {
                 reclaimer.close();
@@ -180,7 +189,14 @@ final class DiskMember implements NodeFactory.Running {
 
     @Override
     public List<ServerServiceDefinition> services() {
-        return List.of(new WatchService(watches.turns(), limits).definition());
+        return List.of(
+                new WatchService(watches.turns(), limits, interceptor()).definition(),
+                interceptors.usage().definition(node(), limits, interceptor()));
+    }
+
+    @Override
+    public RequestInterceptor interceptor() {
+        return interceptors.chain();
     }
 
     @Override
@@ -211,6 +227,7 @@ final class DiskMember implements NodeFactory.Running {
         try {
             watches.stop();
         } finally {
+            interceptors.close();
             member.close();
         }
     }

@@ -7,6 +7,7 @@ import dev.cetera.node.Node;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.version.PresentedRelease;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
@@ -30,8 +31,13 @@ public interface NodeFactory {
         /// Returns the receiver of Raft messages from peers.
         RaftReceiver inbound();
 
-        /// Returns the gRPC services that are not backed by [Node], namely the watch service.
+        /// Returns the gRPC services that are not backed by [Node], such as the watch service.
         List<ServerServiceDefinition> services();
+
+        /// Returns the interceptor through which all client requests must pass.
+        default RequestInterceptor interceptor() {
+            return RequestInterceptor.NONE;
+        }
 
         /// Makes the member's pooled memory budgets borrow from a pool.
         default void join(HeapPool pool) {}

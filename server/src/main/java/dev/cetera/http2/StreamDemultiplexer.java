@@ -6,6 +6,7 @@ import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ListenOptions.Serves;
 import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.ClientConnection;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -97,6 +98,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private static Attributes attributes(Channel channel, ChunkedResponseSink sink, @Nullable SSLSession session) {
         var attributes = Attributes.newBuilder()
                 .set(ChunkedResponseSink.KEY, sink)
+                .set(ClientConnection.KEY, ClientConnection.of(channel.remoteAddress(), session))
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress());
         if (session != null) {

@@ -45,7 +45,7 @@ public enum LogLevel {
     }
 
     /// Returns the syslog priority.
-    int priority() {
+    public int priority() {
         return priority;
     }
 

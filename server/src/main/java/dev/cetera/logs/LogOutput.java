@@ -1,5 +1,6 @@
 package dev.cetera.logs;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -7,7 +8,7 @@ import java.util.List;
 
 /// A destination of log lines. Confined to the "log" thread.
 @FunctionalInterface
-public interface LogOutput {
+public interface LogOutput extends Closeable {
     /// A formatted record.
     ///
     /// @param priority the syslog priority
@@ -16,6 +17,9 @@ public interface LogOutput {
 
     /// Writes and flushes the lines. After a failure it is called again with the next lines.
     void write(List<Line> lines) throws IOException;
+
+    @Override
+    default void close() throws IOException {}
 
     /// Returns an output that writes each batch to a stream in a single call.
     static LogOutput of(OutputStream out) {

@@ -99,6 +99,13 @@ public final class RotatingFile implements LogOutput {
         }
     }
 
+    @Override
+    public void close() throws IOException {
+        if (out != null) {
+            out.close();
+        }
+    }
+
     private void rotate() throws IOException {
         // Keep the names distinct if two rotations fall in the same millisecond.
         lastRotation = Instant.ofEpochMilli(Math.max(clock.millis(), lastRotation.toEpochMilli() + 1));

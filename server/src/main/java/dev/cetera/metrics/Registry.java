@@ -77,6 +77,11 @@ public final class Registry {
         var _ = add(Type.GAUGE, name, help, new Samples(source));
     }
 
+    /// Like [#collected], for a counter.
+    void collectedCounter(String name, String help, Supplier<List<Sample>> source) {
+        var _ = add(Type.COUNTER, name, help, new Samples(source));
+    }
+
     Histogram histogram(String name, String help, Histogram histogram, String... labels) {
         return add(Type.HISTOGRAM, name, help, histogram, labels);
     }

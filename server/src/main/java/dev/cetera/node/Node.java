@@ -96,6 +96,12 @@ public interface Node extends PeerRequestHandler {
     @Nullable
     Refusal mayWatch(byte[] key, byte[] rangeEnd);
 
+    /// Returns whether this caller has the permissions for a range, put or transaction. Other requests yield true.
+    boolean permits(Message request);
+
+    /// Runs `then` if this caller has the root role, and fails the callback otherwise.
+    void ifRoot(Callback<?> callback, Runnable then);
+
     // Member state, read from memory
 
     long clusterId();

@@ -18,8 +18,13 @@ public final class MetadataKeys {
     /// Marks a call from a gateway. The certificate of such a call is the gateway's, and must not identify a user.
     public static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
 
+    /// The caller's W3C trace context.
+    public static final Metadata.Key<String> TRACE_PARENT = key("traceparent");
+
+    public static final Metadata.Key<String> TRACE_STATE = key("tracestate");
+
     public static final List<Metadata.Key<String>> ALL =
-            List.of(HAS_LEADER, CLIENT_VERSION, TOKEN, AUTHORIZATION, GATEWAY);
+            List.of(HAS_LEADER, CLIENT_VERSION, TOKEN, AUTHORIZATION, GATEWAY, TRACE_PARENT, TRACE_STATE);
 
     private MetadataKeys() {}
 

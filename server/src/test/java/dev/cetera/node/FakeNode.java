@@ -621,4 +621,14 @@ public final class FakeNode implements Node, AutoCloseable {
         images.add(source);
         answer(callback, source);
     }
+
+    @Override
+    public boolean permits(Message request) {
+        return true;
+    }
+
+    @Override
+    public void ifRoot(Callback<?> callback, Runnable then) {
+        then.run();
+    }
 }

@@ -22,6 +22,7 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.V2Backend;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Reader;
 import dev.cetera.v2.V2Store;
@@ -74,7 +75,8 @@ final class V2Targets {
 
     private static String send(byte[] input) throws IOException {
         var backend = new Backend();
-        var api = new V2Api(node(backend), Settings.DEFAULTS, false, METRICS.v2, TimeSource.system());
+        var api = new V2Api(
+                node(backend), Settings.DEFAULTS, false, METRICS.v2, TimeSource.system(), RequestInterceptor.NONE);
         var memory = ClientMemory.ofHeap();
         var last = "nothing";
         for (var part : Bundle.unpack(input).parts()) {

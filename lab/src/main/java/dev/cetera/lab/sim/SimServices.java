@@ -7,6 +7,7 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.concurrency.ConcurrencyServices;
 import dev.cetera.rpc.service.Services;
 import dev.cetera.rpc.watch.WatchContext;
@@ -67,7 +68,11 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
         var limits = new RpcLimits(128, 1_500_000, RpcLimits.FOR_EVER, simLimits.unreadBytes());
         var node = DelayingNode.of(localNode, executors);
         var services = new Services(
-                node, limits, METRICS, List.of(new WatchService(watching, limits).definition()), executors::run);
+                node,
+                limits,
+                METRICS,
+                List.of(new WatchService(watching, limits, RequestInterceptor.NONE).definition()),
+                executors::run);
         var calls = new InProcessChannel();
         var all = services.and(ConcurrencyServices.definitions(calls), node, METRICS);
         calls.serve(all);

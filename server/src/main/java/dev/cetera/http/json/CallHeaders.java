@@ -3,25 +3,27 @@ package dev.cetera.http.json;
 import io.grpc.Metadata;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Extracts the parameters of a gRPC call from the headers of an HTTP request.
 final class CallHeaders {
     private static final String METADATA = "grpc-metadata-";
     private static final String NAME = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
+    private static final Set<String> FORWARDED = Set.of("authorization", "traceparent", "tracestate");
     private static final String TIMEOUT = "Grpc-Timeout";
     private static final String UNITS = "HMSmun";
     private static final long[] UNIT_NANOS = {3_600_000_000_000L, 60_000_000_000L, 1_000_000_000L, 1_000_000, 1_000, 1};
 
     private CallHeaders() {}
 
-    /// Returns the call's metadata: `Authorization` and the `Grpc-Metadata-` headers. `Accept` is also forwarded,
-    /// because the services use it to recognize gateway calls.
+    /// Returns the call's metadata: `Authorization`, the trace context and the `Grpc-Metadata-` headers. `Accept` is
+    /// also forwarded, because the services use it to recognize gateway calls.
     static Metadata metadata(HttpHeaders headers) {
         var metadata = new Metadata();
         for (var header : headers) {
             var name = header.getKey().toLowerCase(Locale.ROOT);
-            if (name.equals("authorization")) {
+            if (FORWARDED.contains(name)) {
                 put(metadata, name, header.getValue());
             } else if (name.equals("accept")) {
                 put(metadata, "grpcgateway-accept", header.getValue());

@@ -8,7 +8,6 @@ import dev.cetera.memory.ClientMemory;
 import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
-import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
 import java.util.function.Supplier;
 
@@ -32,7 +31,11 @@ public final class Gateway {
     /// @param memory the budgets for requests and open streams
     /// @param answers the memory budget for responses that are buffered until they are written
     record CallContext(
-            Channel calls, int maxTextBytes, long patienceMillis, ClientMemory memory, ResponseMemoryBudget answers) {}
+            InProcessChannel calls,
+            int maxTextBytes,
+            long patienceMillis,
+            ClientMemory memory,
+            ResponseMemoryBudget answers) {}
 
     /// Creates a gateway with its own memory budgets.
     ///
@@ -64,7 +67,7 @@ public final class Gateway {
             ResponseMemoryBudget answers) {
         int maxText =
                 (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_OVERHEAD_BYTES);
-        callContext = new CallContext(calls.channel(), maxText, patienceMillis, memory, answers);
+        callContext = new CallContext(calls, maxText, patienceMillis, memory, answers);
         release = () -> Releases.DEFAULT;
     }
 

@@ -4,6 +4,9 @@ import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.net.TlsState;
+import dev.cetera.rpc.ClientConnection;
+import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -202,7 +205,11 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private ClientCall<Q, byte[]> ensureStarted() {
         var clientCall = call;
         if (clientCall == null) {
-            clientCall = callContext.calls().newCall(route.method(), memory.options());
+            var connection = ClientConnection.of(ctx.channel().remoteAddress(), TlsState.session(ctx.channel()));
+            var attributes = Attributes.newBuilder()
+                    .set(ClientConnection.KEY, connection)
+                    .build();
+            clientCall = callContext.calls().as(new Metadata(), attributes).newCall(route.method(), memory.options());
             call = clientCall;
             clientCall.start(this, metadata);
             clientCall.request(1);

@@ -110,6 +110,12 @@ final class AccessControl {
                 .thenApply(matches -> matches ? user.roleNames() : List.of());
     }
 
+    /// Returns the user name of a call's basic credentials, unverified, or an empty string.
+    static String claimedUser(V2Call call) {
+        var credentials = basicCredentials(call.header("Authorization"));
+        return RawText.ofLatin1(credentials.substring(0, Math.max(0, credentials.indexOf(':'))));
+    }
+
     /// Returns `user:password` with one character per byte, or an empty string.
     private static String basicCredentials(String header) {
         try {

@@ -8,6 +8,9 @@ import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.V2Metrics;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.call.Client;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.version.Feature;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +42,7 @@ public final class V2Api {
     }
 
     private final Node node;
+    private final RequestInterceptor interceptor;
     private final boolean enabled;
     private final boolean explicit;
     private final boolean certificatesNameUsers;
@@ -50,7 +54,14 @@ public final class V2Api {
     /// Creates the API of a member.
     ///
     /// @param certificatesNameUsers whether `--client-cert-auth` is set
-    public V2Api(Node node, Settings settings, boolean certificatesNameUsers, V2Metrics metrics, TimeSource time) {
+    public V2Api(
+            Node node,
+            Settings settings,
+            boolean certificatesNameUsers,
+            V2Metrics metrics,
+            TimeSource time,
+            RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.enabled = settings.get(MemberSetting.ENABLE_V2)
                 && settings.get(MemberSetting.V2_DEPRECATION).equals("not-yet");
@@ -112,6 +123,12 @@ public final class V2Api {
         }
         inFlight.incrementAndGet();
         return attempt(() -> route.handler.apply(call)).whenComplete((_, _) -> inFlight.decrementAndGet());
+    }
+
+    /// Reports a served request to the interceptor.
+    void completed(ClientConnection connection, V2Call call, Reply reply) {
+        var client = new Client(AccessControl.claimedUser(call), connection);
+        interceptor.v2Completed(client, call.method(), call.path(), reply.status());
     }
 
     /// Returns the response to a request that is refused before its body has arrived.

@@ -9,6 +9,7 @@ import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.TlsState;
+import dev.cetera.rpc.ClientConnection;
 import dev.cetera.tls.CommonName;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -208,7 +209,9 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
             }
             var call = new V2Call(head.method().name(), path, query, head.headers(), body, commonName());
             release();
+            var connection = ClientConnection.of(ctx.channel().remoteAddress(), TlsState.session(ctx.channel()));
             var _ = v2Api.serve(route, call).thenAccept(reply -> {
+                v2Api.completed(connection, call, reply);
                 reservation.release();
                 try {
                     ctx.executor().execute(() -> write(reply));

@@ -323,6 +323,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
             if (operation != null) {
                 effects.requestApplied(operation, SlowRequestLogger.outcome(applied), took);
             }
+            if (applied instanceof ApplyResult.Request request) {
+                proposals.applied(request.id(), entry.index(), startNanos, startNanos + took);
+            }
             if (slowRequests.isSlow(took)) {
                 effects.slow();
                 slowRequests.tellOfSlowApply(took, entry, applied);

@@ -229,7 +229,14 @@ public final class Engine implements RaftReceiver {
         var snapshot = result.recovered().snapshot();
         this.walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
         this.walWriter = new WalWriter(
-                wal, result.snapshots(), walEffects.newestSnapshot(), walEffects, transport, time, nodeMetrics);
+                wal,
+                result.snapshots(),
+                walEffects.newestSnapshot(),
+                walEffects,
+                transport,
+                time,
+                nodeMetrics,
+                proposer.syncs());
         this.committer = committer(result, environment);
         this.diskStallStepDown = new DiskStallStepDown(
                 this::status,

@@ -152,8 +152,19 @@ public final class PendingProposals<T> {
         var found = waiting.get(id);
         if (found != null) {
             found.term().setRelease(term);
+            if (found.answer() instanceof TimedProposal<T> timed) {
+                timed.submitted();
+            }
         }
         return found != null;
+    }
+
+    /// Reports the times of a traced proposal, before its response.
+    public void applied(long id, long index, long startNanos, long endNanos) {
+        var found = waiting.get(id);
+        if (found != null && found.answer() instanceof TimedProposal<T> timed) {
+            timed.applied(index, startNanos, endNanos);
+        }
     }
 
     /// Fails the proposals that were submitted before `term`. Their outcome is unknown, because a delayed message

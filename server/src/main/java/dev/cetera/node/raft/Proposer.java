@@ -15,6 +15,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.StageListener;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.v2.V2Outcome;
@@ -41,6 +42,7 @@ public final class Proposer {
     private final BooleanSupplier isBehind;
     private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
+    private final SyncHistory syncs = new SyncHistory();
     private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
     private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>(requests);
     private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
@@ -72,6 +74,11 @@ public final class Proposer {
 
     public GrowthAdmission growth() {
         return growth;
+    }
+
+    /// Returns the history in which the WAL writer records its syncs.
+    public SyncHistory syncs() {
+        return syncs;
     }
 
     /// Returns the clients that wait for a v3 request.
@@ -169,7 +176,9 @@ public final class Proposer {
     }
 
     private <T> void submit(PendingProposals<T> pending, long id, byte[] data, long inTerm, Callback<T> callback) {
-        var waiter = newWaiter(callback, data.length);
+        var stages = StageListener.current();
+        var waiter =
+                newWaiter(stages == null ? callback : new TimedProposal<>(callback, stages, time, syncs), data.length);
         var refusal = pending.register(id, waiter);
         if (refusal != null) {
             callback.refused(refusal);

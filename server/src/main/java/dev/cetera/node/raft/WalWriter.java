@@ -58,6 +58,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     private final RaftTransport transport;
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
+    private final SyncHistory syncs;
 
     /// The index of the newest snapshot that the WAL records.
     private long newestMark;
@@ -74,7 +75,9 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             Effects effects,
             RaftTransport transport,
             TimeSource time,
-            NodeMetrics nodeMetrics) {
+            NodeMetrics nodeMetrics,
+            SyncHistory syncs) {
+        this.syncs = syncs;
         this.wal = wal;
         this.snapshots = snapshots;
         this.newestMark = newest.index();
@@ -94,6 +97,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         @Nullable Persisted receipt = null;
         var messages = new ArrayList<Message>();
         boolean sync = false;
+        long lastIndex = 0;
         for (var task : batch) {
             switch (task) {
                 case Task.Append(var write) -> {
@@ -102,6 +106,9 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
                         goOnFrom(snapshot, write.hardState());
                     }
                     wal.append(write.hardState(), write.entries());
+                    lastIndex = write.entries().isEmpty()
+                            ? lastIndex
+                            : write.entries().getLast().index();
                     sync |= write.sync();
                     messages.addAll(write.then());
                     receipt = write.done();
@@ -129,6 +136,9 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             buffered = false;
             long took = time.nanos() - startNanos;
             nodeMetrics.walSynced(took);
+            if (lastIndex > 0) {
+                syncs.add(new SyncHistory.Sync(lastIndex, startNanos, startNanos + took));
+            }
             if (took > SLOW_NANOS) {
                 LOG.warning("sync duration of " + GoDuration.text(took) + ", expected less than "
                         + GoDuration.text(SLOW_NANOS));

@@ -533,7 +533,19 @@ public final class LocalNode implements Node {
         }
     }
 
-    private void ifRoot(Callback<?> callback, Runnable then) {
+    @Override
+    public boolean permits(Message request) {
+        var refusal = authorizer.refuses(needs -> switch (request) {
+            case RangeRequest range -> needs.range(range);
+            case PutRequest put -> needs.put(put);
+            case TxnRequest txn -> needs.txn(txn);
+            default -> null;
+        });
+        return refusal == null;
+    }
+
+    @Override
+    public void ifRoot(Callback<?> callback, Runnable then) {
         authorizer.enter(Authorization::root, callback, then);
     }
 

@@ -8,6 +8,7 @@ import dev.cetera.auth.Authorization;
 import dev.cetera.entry.Operations;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
+import dev.cetera.node.StageListener;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.raft.ConfChange;
@@ -143,9 +144,14 @@ final class RaftRequests {
     ///
     /// @param callback fails if the linearizable read fails
     void afterLinearization(Callback<?> callback, Runnable then) {
+        var stages = StageListener.current();
+        long startNanos = stages == null ? 0 : engine.time().nanos();
         engine.linearize(new Callback<>() {
             @Override
             public void done(Long index) {
+                if (stages != null) {
+                    stages.stageEnded("read index", startNanos, engine.time().nanos());
+                }
                 then.run();
             }
 

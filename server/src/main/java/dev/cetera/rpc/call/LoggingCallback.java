@@ -1,6 +1,5 @@
 package dev.cetera.rpc.call;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
@@ -16,7 +15,6 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.node.Callback;
 import dev.cetera.node.RequestFormatter;
 import io.grpc.Grpc;
-import io.grpc.ServerCall;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -27,11 +25,10 @@ import java.util.concurrent.TimeUnit;
 /// A callback that logs the request before passing on the response, as etcd does at debug level and for
 /// slow requests. Immutable.
 ///
-/// @param began the start time, from [System#nanoTime]
+/// @param clientRequest the request, which has completed when this callback is called
 /// @param slowNanos the duration above which the line is a warning
 /// @param answer the callback that receives the response
-record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, long slowNanos, Callback<A> answer)
-        implements Callback<A> {
+record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<A> answer) implements Callback<A> {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
     private static final DateTimeFormatter START_TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS xx zzz", Locale.ROOT);
@@ -40,9 +37,9 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
     private static final WarningLimit WARNINGS = new WarningLimit();
 
     /// Returns the callback itself if nothing can be logged.
-    static <A> Callback<A> of(ServerCall<?, ?> call, Message request, long slowNanos, Callback<A> callback) {
+    static <A> Callback<A> of(ClientRequest request, long slowNanos, Callback<A> callback) {
         return slowNanos != Long.MAX_VALUE || LOG.isDebug()
-                ? new LoggingCallback<>(call, request, System.nanoTime(), slowNanos, callback)
+                ? new LoggingCallback<>(request, slowNanos, callback)
                 : callback;
     }
 
@@ -59,18 +56,20 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
     }
 
     private void log(Object response) {
-        long elapsedNanos = System.nanoTime() - began;
+        long elapsedNanos = clientRequest.elapsedNanos();
         boolean slow = elapsedNanos > slowNanos && WARNINGS.admit(System.nanoTime());
         if (!slow && !LOG.isDebug()) {
             return;
         }
+        var call = clientRequest.call();
+        var client = Log.shown(clientRequest.client().name());
         var start = ZonedDateTime.now(ZoneId.systemDefault()).minusNanos(elapsedNanos);
         var address =
                 Objects.toString(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "No remote client info.");
         var remote = address.substring(address.indexOf('/') + 1);
         var method = "/" + call.getMethodDescriptor().getFullMethodName();
         var figures = figures(response);
-        var content = RequestFormatter.shown(request);
+        var content = RequestFormatter.shown(clientRequest.message());
         LOG.log(
                 slow ? LogLevel.WARNING : LogLevel.DEBUG,
                 "start time = " + START_TIME.format(start)
@@ -78,7 +77,8 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
                         + ", remote = " + remote
                         + ", response type = " + method
                         + ", " + figures.text()
-                        + ", request content = " + content,
+                        + ", request content = " + content
+                        + ", client = " + client,
                 LogEvent.of("request stats")
                         .with("start time", TIMESTAMP.format(start))
                         .withDuration("time spent", elapsedNanos)
@@ -88,15 +88,15 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
                         .with("request size", figures.requestBytes())
                         .with("response count", figures.responses())
                         .with("response size", figures.responseBytes())
-                        .with("request content", content));
+                        .with("request content", content)
+                        .with("client", client));
     }
 
     /// Returns the counts and sizes that etcd logs, which are -1 for requests other than KV reads and writes.
     private Figures figures(Object response) {
+        var request = clientRequest.message();
         long requestSize = request.getSerializedSize();
-        long responseSize = response instanceof RangeEncoder found
-                ? found.size()
-                : response instanceof Message message ? message.getSerializedSize() : 0;
+        long responseSize = clientRequest.responseBytes();
         return switch (request) {
             case RangeRequest _ ->
                 new Figures(

@@ -20,12 +20,14 @@ public final class ServiceBuilder {
     private final List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
     private final int limit;
     private final Node node;
+    private final RequestInterceptor interceptor;
 
     /// Creates a builder for one service.
     ///
     /// @param limit the maximum request size in bytes
     /// @param node the node, which each call uses with its caller's identity
-    public ServiceBuilder(ServiceDescriptor service, int limit, Node node) {
+    public ServiceBuilder(ServiceDescriptor service, int limit, Node node, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.service = service;
         this.limit = limit;
         this.node = node;
@@ -41,7 +43,7 @@ public final class ServiceBuilder {
             MethodDescriptor.Marshaller<A> answers,
             Parser<Q> parser,
             UnaryHandler.Operation<Q, A> operation) {
-        return add(method, answers, new UnaryHandler<>(parser, limit, node, operation));
+        return add(method, answers, new UnaryHandler<>(parser, limit, node, interceptor, operation));
     }
 
     public <Q, A> ServiceBuilder stream(MethodDescriptor<Q, A> method, ServerCallHandler<InputStream, A> handler) {

@@ -37,9 +37,12 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
     private final Parser<Q> parser;
     private final int limit;
     private final Node node;
+    private final RequestInterceptor interceptor;
     private final Operation<Q, A> operation;
 
-    public UnaryHandler(Parser<Q> parser, int limit, Node node, Operation<Q, A> operation) {
+    public UnaryHandler(
+            Parser<Q> parser, int limit, Node node, RequestInterceptor interceptor, Operation<Q, A> operation) {
+        this.interceptor = interceptor;
         this.parser = parser;
         this.limit = limit;
         this.node = node;
@@ -49,15 +52,17 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, A> call, Metadata headers) {
         call.request(2); // one more than allowed, to detect a second request
-        return new Exchange(call);
+        return new Exchange(call, headers);
     }
 
     /// One call. Its callback is completed once, from any thread.
     private final class Exchange extends SingleRequestListener<Q, A> implements Callback<A> {
         private final int stream;
+        private final Metadata headers;
 
-        Exchange(ServerCall<InputStream, A> call) {
+        Exchange(ServerCall<InputStream, A> call, Metadata headers) {
             super(call, parser, limit);
+            this.headers = headers;
             this.stream = ChunkedResponseSink.stream(call);
         }
 
@@ -68,10 +73,14 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 return;
             }
             try {
-                operation.start(
-                        node.as(CallerContext.of(call)),
-                        parsed,
-                        LoggingCallback.of(call, parsed, node.slowCallNanos(), this));
+                var request = new ClientRequest(interceptor, call, headers, CallerContext.of(call), parsed);
+                var refusal = request.start(
+                        callback -> operation.start(node.as(request.caller()), parsed, callback),
+                        LoggingCallback.of(request, node.slowCallNanos(), this));
+                if (refusal != null) {
+                    memory.release();
+                    refuse(refusal);
+                }
             } catch (RuntimeException broken) {
                 memory.release();
                 throw broken;

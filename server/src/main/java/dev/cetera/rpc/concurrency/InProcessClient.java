@@ -35,8 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class InProcessClient {
     private static final Context.Key<InProcessClient> CURRENT = Context.key("calls in the client's name");
 
-    /// The metadata keys that identify a client.
-    private static final String[] IDENTITY = {"token", "authorization", "grpcgateway-accept"};
+    /// The metadata keys that identify a client and its trace.
+    private static final String[] IDENTITY = {
+        "token", "authorization", "grpcgateway-accept", "traceparent", "tracestate"
+    };
 
     /// Forwarded only for streaming calls, so that their watch ends when the member loses its leader. A client that
     /// waits for a lock can also wait for a new leader.

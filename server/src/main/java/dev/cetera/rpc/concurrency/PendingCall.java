@@ -1,6 +1,7 @@
 package dev.cetera.rpc.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.api.Refusal;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -53,13 +54,16 @@ final class PendingCall<A> {
         }
     }
 
-    /// Fails the call. As in etcd, errors of these services keep their message but have the code `UNKNOWN`.
+    /// Fails the call. As in etcd, errors of these services keep their message but have the code `UNKNOWN`. That of
+    /// a limit, which etcd does not have, keeps its code too.
     void refuse(Status why) {
         if (!observer.isCancelled()) {
             var text = why.getDescription();
-            observer.onError(Status.UNKNOWN
-                    .withDescription(text == null ? why.getCode().toString() : text)
-                    .asException());
+            var status = text != null && text.startsWith(Refusal.LIMIT_EXCEEDED)
+                    ? why
+                    : Status.UNKNOWN.withDescription(
+                            text == null ? why.getCode().toString() : text);
+            observer.onError(status.asException());
         }
     }
 }

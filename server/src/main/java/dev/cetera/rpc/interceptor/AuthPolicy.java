@@ -58,6 +58,7 @@ enum AuthPolicy {
             entry("Maintenance/Downgrade", WHEN_ON),
             entry("ceterapb.Release/Change", WHEN_ON),
             entry("ceterapb.ClusterStatus/Get", OPEN_AT_FIRST),
+            entry("ceterapb.Usage/Top", WHEN_ON),
             entry("Auth/AuthEnable", ALWAYS),
             entry("Auth/AuthDisable", ALWAYS),
             entry("Auth/AuthStatus", ALWAYS),

@@ -1,13 +1,11 @@
 package dev.cetera.rpc.interceptor;
 
 import dev.cetera.logs.Log;
+import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.MetadataKeys;
-import dev.cetera.tls.CommonName;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import java.security.cert.X509Certificate;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -52,15 +50,8 @@ public record CallCredential(
         return all == null ? null : all.iterator().next();
     }
 
-    /// Returns the common name of the client's leaf certificate, ignoring its issuers, or null if there is none.
     private static @Nullable String commonName(SSLSession session) {
-        try {
-            var name = session.getPeerCertificates()[0] instanceof X509Certificate certificate
-                    ? CommonName.of(certificate)
-                    : "";
-            return name.isEmpty() ? null : name;
-        } catch (SSLPeerUnverifiedException _) {
-            return null; // the client presented no certificate
-        }
+        var name = ClientConnection.commonName(session);
+        return name.isEmpty() ? null : name;
     }
 }

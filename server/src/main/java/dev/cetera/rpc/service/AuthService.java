@@ -43,6 +43,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.MethodDescriptor;
@@ -55,8 +56,10 @@ final class AuthService {
     private final Node member;
     private final ResponseHeaders headers;
     private final RpcLimits limits;
+    private final RequestInterceptor interceptor;
 
-    AuthService(Node node, RpcLimits limits) {
+    AuthService(Node node, RpcLimits limits, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.member = node;
         this.headers = new ResponseHeaders(node);
         this.limits = limits;
@@ -69,7 +72,8 @@ final class AuthService {
     private interface HeaderSetter<A> extends BiFunction<A, ResponseHeader, A> {}
 
     ServerServiceDefinition definition() {
-        var serviceBuilder = new ServiceBuilder(AuthGrpc.getServiceDescriptor(), limits.maxMessageBytes(), member)
+        var serviceBuilder = new ServiceBuilder(
+                        AuthGrpc.getServiceDescriptor(), limits.maxMessageBytes(), member, interceptor)
                 .unary(AuthGrpc.getAuthenticateMethod(), AuthenticateRequest.parser(), this::authenticate);
         administration(serviceBuilder);
         users(serviceBuilder);

@@ -15,6 +15,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.rpc.call.UnaryHandler;
@@ -31,15 +32,17 @@ final class ClusterService {
     private final Node node;
     private final ResponseHeaders headers;
     private final RpcLimits limits;
+    private final RequestInterceptor interceptor;
 
-    ClusterService(Node node, RpcLimits limits) {
+    ClusterService(Node node, RpcLimits limits, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
     ServerServiceDefinition definition() {
-        return new ServiceBuilder(ClusterGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(ClusterGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node, interceptor)
                         .unary(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.parser(), this::add)
                         .unary(ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.parser(), this::remove)
                         .unary(ClusterGrpc.getMemberUpdateMethod(), MemberUpdateRequest.parser(), this::update)
@@ -86,6 +89,7 @@ final class ClusterService {
                         MemberPromoteRequest.parser(),
                         limits.maxMessageBytes(),
                         node,
+                        interceptor,
                         (asCaller, request, callback) -> promote(asCaller, request, token, callback))
                 .startCall(call, metadata);
     }

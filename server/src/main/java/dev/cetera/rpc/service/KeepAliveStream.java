@@ -7,6 +7,8 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RequestParser;
+import dev.cetera.rpc.call.ClientRequest;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
@@ -33,8 +35,10 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
     private final Node node;
     private final ResponseHeaders headers;
     private final int limit;
+    private final RequestInterceptor interceptor;
 
-    KeepAliveStream(Node node, int limit) {
+    KeepAliveStream(Node node, int limit, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.headers = new ResponseHeaders(node);
         this.limit = limit;
@@ -88,6 +92,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         /// One renewal request and its result. Guarded by the lock of its stream.
         private final class Renewal implements Callback<LeaseKeepAliveResponse> {
             final long lease;
+            private final ClientRequest request;
 
             @Nullable
             LeaseKeepAliveResponse response;
@@ -97,6 +102,8 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
             Renewal(long lease) {
                 this.lease = lease;
+                var message = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+                this.request = new ClientRequest(interceptor, call, new Metadata(), CallerContext.of(call), message);
             }
 
             boolean isComplete() {
@@ -105,11 +112,13 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
             @Override
             public void done(LeaseKeepAliveResponse value) {
+                request.complete(Status.OK, value);
                 end(this, value, null);
             }
 
             @Override
             public void refused(Refusal why) {
+                request.complete(why.status(), null);
                 end(this, null, why);
             }
         }

@@ -18,6 +18,7 @@ import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.RangeEncoder;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
@@ -29,19 +30,21 @@ final class KvService {
     private final Node node;
     private final ResponseHeaders headers;
     private final RpcLimits limits;
+    private final RequestInterceptor interceptor;
 
-    KvService(Node node, RpcLimits limits) {
+    KvService(Node node, RpcLimits limits, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
     ServerServiceDefinition definition() {
-        return new ServiceBuilder(KVGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(KVGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node, interceptor)
                 .unary(KVGrpc.getRangeMethod(), RangeEncoder.MARSHALLER, RangeRequest.parser(), this::range).stream(
                                 KVGrpc.getRangeStreamMethod(),
                                 RangeStream.Chunk.MARSHALLER,
-                                new RangeStream(node, limits, this))
+                                new RangeStream(node, limits, this, interceptor))
                         .unary(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
                         .unary(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::deleteRange)
                         .unary(KVGrpc.getTxnMethod(), TxnRequest.parser(), this::txn)

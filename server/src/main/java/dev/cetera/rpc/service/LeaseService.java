@@ -13,6 +13,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
@@ -22,20 +23,22 @@ final class LeaseService {
     private final Node node;
     private final ResponseHeaders headers;
     private final RpcLimits limits;
+    private final RequestInterceptor interceptor;
 
-    LeaseService(Node node, RpcLimits limits) {
+    LeaseService(Node node, RpcLimits limits, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
     ServerServiceDefinition definition() {
-        return new ServiceBuilder(LeaseGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(LeaseGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node, interceptor)
                         .unary(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantRequest.parser(), this::grant)
                         .unary(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.parser(), this::revoke)
                         .stream(
                                 LeaseGrpc.getLeaseKeepAliveMethod(),
-                                new KeepAliveStream(node, limits.maxMessageBytes()))
+                                new KeepAliveStream(node, limits.maxMessageBytes(), interceptor))
                         .unary(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
                         .unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.parser(), this::leases)
                         .build();

@@ -22,6 +22,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.version.Feature;
@@ -37,6 +38,7 @@ final class MaintenanceService {
     private final Node node;
     private final ResponseHeaders headers;
     private final RpcLimits limits;
+    private final RequestInterceptor interceptor;
     private final Histogram snapshotDurations;
     private final Executor senders;
     private final HealthService health;
@@ -45,7 +47,13 @@ final class MaintenanceService {
     ///
     /// @param senders the executor for tasks that may block on the disk
     MaintenanceService(
-            Node node, RpcLimits limits, Histogram snapshotDurations, Executor senders, HealthService health) {
+            Node node,
+            RpcLimits limits,
+            Histogram snapshotDurations,
+            Executor senders,
+            HealthService health,
+            RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.health = health;
         this.node = node;
         this.headers = new ResponseHeaders(node);
@@ -55,7 +63,7 @@ final class MaintenanceService {
     }
 
     ServerServiceDefinition definition() {
-        return new ServiceBuilder(MaintenanceGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(MaintenanceGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node, interceptor)
                         .unary(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.parser(), this::alarm)
                         .unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.parser(), this::status)
                         .unary(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.parser(), this::defragment)
@@ -65,7 +73,7 @@ final class MaintenanceService {
                         .unary(MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade)
                         .stream(
                                 MaintenanceGrpc.getSnapshotMethod(),
-                                new SnapshotStream(node, snapshotDurations, senders, limits.readMillis()))
+                                new SnapshotStream(node, snapshotDurations, senders, limits.readMillis(), interceptor))
                         .build();
     }
 

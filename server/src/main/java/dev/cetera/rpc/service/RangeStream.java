@@ -8,7 +8,9 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.StreamedRange;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RangeEncoder;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.SingleRequestListener;
 import dev.cetera.rpc.call.StreamIdleTimeout;
 import dev.cetera.rpc.interceptor.CallerContext;
@@ -42,8 +44,10 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     private final Node node;
     private final RpcLimits limits;
     private final KvService service;
+    private final RequestInterceptor interceptor;
 
-    RangeStream(Node node, RpcLimits limits, KvService service) {
+    RangeStream(Node node, RpcLimits limits, KvService service, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.limits = limits;
         this.service = service;
@@ -96,7 +100,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, Chunk> call, Metadata headers) {
         call.request(2); // one more than allowed, to detect a second request
-        return new Exchange(call);
+        return new Exchange(call, headers);
     }
 
     private static @Nullable Status validate(RangeRequest request) {
@@ -131,16 +135,21 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         private final StreamIdleTimeout streamIdleTimeout =
                 new StreamIdleTimeout(limits.readMillis(), this::onIdleTimeout);
 
-        Exchange(ServerCall<InputStream, Chunk> call) {
+        private final Metadata headers;
+
+        Exchange(ServerCall<InputStream, Chunk> call, Metadata headers) {
             super(call, RangeRequest.parser(), limits.maxMessageBytes());
+            this.headers = headers;
         }
 
         @Override
         public void begin(RangeRequest parsed) {
             var why = validate(parsed);
             if (why == null) {
-                service.range(node.as(CallerContext.of(call)), parsed, this);
-            } else {
+                var request = new ClientRequest(interceptor, call, headers, CallerContext.of(call), parsed);
+                why = request.start(callback -> service.range(node.as(request.caller()), parsed, callback), this);
+            }
+            if (why != null) {
                 refuse(why);
             }
         }

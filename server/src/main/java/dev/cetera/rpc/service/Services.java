@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.rpc.interceptor.AuthInterceptor;
 import dev.cetera.rpc.interceptor.CertificateAuth;
@@ -44,6 +45,7 @@ public final class Services extends HandlerRegistry {
     private final LongAdder unaryInFlight = new LongAdder();
     private final HealthService health = new HealthService();
     private final int limit;
+    private final RequestInterceptor interceptor;
 
     /// Creates all services of one member.
     ///
@@ -54,19 +56,21 @@ public final class Services extends HandlerRegistry {
             RpcLimits limits,
             Metrics metrics,
             List<ServerServiceDefinition> others,
-            CertificateAuth certificates) {
+            CertificateAuth certificates,
+            RequestInterceptor interceptor) {
         this(
                 node,
                 limits,
                 metrics,
                 others,
                 task -> Thread.ofVirtual().name("snapshot").start(task),
-                certificates);
+                certificates,
+                interceptor);
     }
 
     /// Creates services that ignore client certificates.
     public Services(Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others) {
-        this(node, limits, metrics, others, CertificateAuth.IGNORE);
+        this(node, limits, metrics, others, CertificateAuth.IGNORE, RequestInterceptor.NONE);
     }
 
     /// Creates services that ignore client certificates and send snapshots on the given executor.
@@ -74,7 +78,7 @@ public final class Services extends HandlerRegistry {
     /// @param senders the executor for tasks that may block on the disk between messages
     public Services(
             Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others, Executor senders) {
-        this(node, limits, metrics, others, senders, CertificateAuth.IGNORE);
+        this(node, limits, metrics, others, senders, CertificateAuth.IGNORE, RequestInterceptor.NONE);
     }
 
     private Services(
@@ -83,18 +87,21 @@ public final class Services extends HandlerRegistry {
             Metrics metrics,
             List<ServerServiceDefinition> others,
             Executor senders,
-            CertificateAuth certificates) {
+            CertificateAuth certificates,
+            RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         limit = limits.maxMessageBytes();
         var own = Stream.of(
-                new KvService(node, limits).definition(),
-                new LeaseService(node, limits).definition(),
-                new ClusterService(node, limits).definition(),
-                new MaintenanceService(node, limits, metrics.disk.backendSnapshot, senders, health).definition(),
-                new AuthService(node, limits).definition(),
-                new ServiceBuilder(ReleaseGrpc.getServiceDescriptor(), limit, node)
+                new KvService(node, limits, interceptor).definition(),
+                new LeaseService(node, limits, interceptor).definition(),
+                new ClusterService(node, limits, interceptor).definition(),
+                new MaintenanceService(node, limits, metrics.disk.backendSnapshot, senders, health, interceptor)
+                        .definition(),
+                new AuthService(node, limits, interceptor).definition(),
+                new ServiceBuilder(ReleaseGrpc.getServiceDescriptor(), limit, node, interceptor)
                         .unary(ReleaseGrpc.getChangeMethod(), ChangeReleaseRequest.parser(), Node::changeRelease)
                         .build(),
-                new ServiceBuilder(ClusterStatusGrpc.getServiceDescriptor(), limit, node)
+                new ServiceBuilder(ClusterStatusGrpc.getServiceDescriptor(), limit, node, interceptor)
                         .unary(ClusterStatusGrpc.getGetMethod(), ClusterStatusRequest.parser(), Node::clusterStatus)
                         .build(),
                 health.definition());
@@ -121,13 +128,13 @@ public final class Services extends HandlerRegistry {
                 method.getServerCallHandler());
     }
 
-    private static ServerServiceDefinition counted(
+    private ServerServiceDefinition counted(
             ServerServiceDefinition service, Node node, Metrics metrics, LongAdder unaryInFlight) {
         ServiceDescriptor descriptor = service.getServiceDescriptor();
         metrics.grpc.register(descriptor);
         var guarded =
                 ServerInterceptors.intercept(service, new LearnerInterceptor(node), new DivergenceInterceptor(node));
-        return MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight);
+        return interceptor.wrap(MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight));
     }
 
     /// Returns a registry with these services and additional generated ones. Their calls may block indefinitely, so

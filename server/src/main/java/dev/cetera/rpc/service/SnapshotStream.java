@@ -4,12 +4,15 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Histogram;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.rpc.call.ClientRequest;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.StreamIdleTimeout;
 import dev.cetera.rpc.interceptor.CallerContext;
 import io.grpc.Metadata;
@@ -37,12 +40,14 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     private final Histogram durations;
     private final Executor senders;
     private final long readMillis;
+    private final RequestInterceptor interceptor;
 
     /// Creates the handler.
     ///
     /// @param senders the executor for tasks that may block on the disk
     /// @param readMillis the timeout for a client that reads nothing
-    SnapshotStream(Node node, Histogram durations, Executor senders, long readMillis) {
+    SnapshotStream(Node node, Histogram durations, Executor senders, long readMillis, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.node = node;
         this.durations = durations;
         this.senders = senders;
@@ -53,12 +58,13 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     public ServerCall.Listener<InputStream> startCall(
             ServerCall<InputStream, SnapshotResponse> call, Metadata metadata) {
         call.request(1); // the request has no fields, so it is not parsed
-        return new Download(call);
+        return new Download(call, metadata);
     }
 
     /// One client's snapshot download. State that the event loop and the sender share is guarded by its own lock.
     private final class Download extends ServerCall.Listener<InputStream> implements Callback<SnapshotSource> {
         private final ServerCall<InputStream, SnapshotResponse> call;
+        private final Metadata headers;
 
         /// Null before the snapshot is open, and after the transfer has ended.
         @GuardedBy("this")
@@ -74,13 +80,19 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         @GuardedBy("this")
         private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(readMillis, this::onIdleTimeout);
 
-        Download(ServerCall<InputStream, SnapshotResponse> call) {
+        Download(ServerCall<InputStream, SnapshotResponse> call, Metadata headers) {
+            this.headers = headers;
             this.call = call;
         }
 
         @Override
         public void onHalfClose() {
-            node.as(CallerContext.of(call)).snapshot(this);
+            var caller = CallerContext.of(call);
+            var refusal = new ClientRequest(interceptor, call, headers, caller, SnapshotRequest.getDefaultInstance())
+                    .start(node.as(caller)::snapshot, this);
+            if (refusal != null) {
+                call.close(refusal, new Metadata());
+            }
         }
 
         @Override

@@ -5,9 +5,13 @@ import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.ReleaseErrors;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.Client;
+import dev.cetera.rpc.call.ClientRequest;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.version.Feature;
 import dev.cetera.watch.EventFilter;
@@ -45,16 +49,26 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private final WatchDispatcher dispatcher;
     private final Leader leader;
     private final WatchSender sender;
+    private final RequestInterceptor interceptor;
 
     // State confined to the dispatcher thread
     /// The caller of the latest watch. All watches of a call use the same token or certificate.
     private Caller caller = new Caller.Anonymous();
 
+    private Client client;
+
     private @Nullable WatchStream stream;
     private boolean flushing;
     private boolean ended;
 
-    WatchCall(ServerCall<InputStream, WatchMessage> call, RpcLimits limits, WatchDispatcher dispatcher, Leader leader) {
+    WatchCall(
+            ServerCall<InputStream, WatchMessage> call,
+            RpcLimits limits,
+            WatchDispatcher dispatcher,
+            Leader leader,
+            RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
+        this.client = Client.of(caller, ClientConnection.of(call.getAttributes()));
         this.call = call;
         this.limits = limits;
         this.dispatcher = dispatcher;
@@ -115,6 +129,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
             @Override
             public void refused(Refusal why) {
+                clientRequest(request, new Caller.Unknown()).complete(why.status(), null);
                 command((hub, open) -> hub.refuse(open, reason(why)));
             }
         });
@@ -124,8 +139,10 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// key from an open-ended range.
     private void create(WatchCreateRequest request, Caller authenticated) {
         var spec = spec(request);
+        var clientRequest = clientRequest(request, authenticated);
         command((hub, open) -> {
             var why = checkPermission(authenticated, spec.range());
+            clientRequest.complete(why == null ? Status.OK : why.status(), null);
             if (why != null) {
                 hub.refuse(open, reason(why));
             } else if (spec.range().isEmpty()
@@ -135,9 +152,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
                 hub.refuse(open, TOO_MANY);
             } else {
                 caller = authenticated;
+                client = clientRequest.client();
                 hub.create(open, spec);
             }
         });
+    }
+
+    private ClientRequest clientRequest(WatchCreateRequest request, Caller authenticated) {
+        return new ClientRequest(interceptor, call, new Metadata(), authenticated, request);
     }
 
     private String reason(Refusal why) {
@@ -252,6 +274,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     @Override
     public void send(Response response) {
         sender.send(WatchMessage.of(dispatcher.header(response.revision()), response));
+        if (!response.events().isEmpty()) {
+            interceptor.eventsSent(client, response.events());
+        }
         if (response.created()) {
             sender.flush(); // some clients do not expect later events in the same frame
         } else if (!flushing) {

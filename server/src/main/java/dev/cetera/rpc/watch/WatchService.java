@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
@@ -23,8 +24,10 @@ public final class WatchService {
 
     private final WatchDispatcher watching;
     private final RpcLimits limits;
+    private final RequestInterceptor interceptor;
 
-    public WatchService(WatchDispatcher watching, RpcLimits limits) {
+    public WatchService(WatchDispatcher watching, RpcLimits limits, RequestInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.watching = watching;
         this.limits = limits;
     }
@@ -41,7 +44,7 @@ public final class WatchService {
             return new ServerCall.Listener<>() {};
         }
         var leader = MetricsInterceptor.needsLeader(metadata) ? WatchCall.Leader.NEEDED : WatchCall.Leader.NOT_NEEDED;
-        var watch = new WatchCall(call, limits, watching, leader);
+        var watch = new WatchCall(call, limits, watching, leader, interceptor);
         watch.begin();
         return watch;
     }

@@ -21,6 +21,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.service.Services;
 import dev.cetera.rpc.watch.WatchContext;
 import dev.cetera.rpc.watch.WatchDispatcher;
@@ -157,7 +158,7 @@ public final class AuthFixture implements AutoCloseable {
                 desk,
                 limits,
                 new Metrics(Metrics.Detail.BASIC),
-                List.of(new WatchService(watching, limits).definition()),
+                List.of(new WatchService(watching, limits, RequestInterceptor.NONE).definition()),
                 Runnable::run);
     }
 

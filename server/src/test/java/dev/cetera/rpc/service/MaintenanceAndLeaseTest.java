@@ -28,6 +28,7 @@ import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.listener.TestServer;
 import dev.cetera.node.Callback;
 import dev.cetera.rpc.FakeCall;
+import dev.cetera.rpc.call.RequestInterceptor;
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -132,7 +133,7 @@ final class MaintenanceAndLeaseTest {
         var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
         server.node.renewals = asked;
         var call = new FakeCall<LeaseKeepAliveResponse>();
-        var stream = new KeepAliveStream(server.node, 1000).startCall(call, new Metadata());
+        var stream = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE).startCall(call, new Metadata());
         assertThat(call.requested).hasValueGreaterThanOrEqualTo(4);
         for (long lease = 1; lease <= 4; lease++) {
             send(stream, lease);
@@ -153,7 +154,7 @@ final class MaintenanceAndLeaseTest {
         var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
         server.node.renewals = asked;
         var call = new FakeCall<LeaseKeepAliveResponse>();
-        var stream = new KeepAliveStream(server.node, 1000).startCall(call, new Metadata());
+        var stream = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE).startCall(call, new Metadata());
         send(stream, 1);
         send(stream, 1);
         stream.onHalfClose();
@@ -171,7 +172,7 @@ final class MaintenanceAndLeaseTest {
         var needing = new Metadata();
         needing.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
         var call = new FakeCall<LeaseKeepAliveResponse>();
-        var stream = new KeepAliveStream(server.node, 1000);
+        var stream = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE);
         var _ = stream.startCall(new FakeCall<>(), new Metadata());
         var _ = stream.startCall(call, needing);
         assertThat(server.node.leaderless).hasSize(1);

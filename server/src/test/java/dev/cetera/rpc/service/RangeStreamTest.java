@@ -15,6 +15,7 @@ import dev.cetera.listener.TestServer;
 import dev.cetera.node.FakeNode;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -163,7 +164,8 @@ class RangeStreamTest {
             node.list = new LazyValues(9_000, 1_000);
             var limits = new RpcLimits(128, 1 << 20);
             var call = new Eager();
-            call.ask(new RangeStream(node, limits, new KvService(node, limits)));
+            call.ask(new RangeStream(
+                    node, limits, new KvService(node, limits, RequestInterceptor.NONE), RequestInterceptor.NONE));
             assertThat(call.end.get(10, TimeUnit.SECONDS).isOk()).isTrue();
             assertThat(call.sentWithinAnother).hasSizeBetween(30, 60).doesNotContain(true);
         }

@@ -16,6 +16,7 @@ import dev.cetera.node.FakeNode;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.FakeCall;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.UnaryHandler;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -40,7 +41,13 @@ final class SlowReadersTest {
             var everything = ByteString.copyFrom(new byte[1]);
             var all = RangeRequest.newBuilder().setKey(everything).setRangeEnd(everything);
             var call = new FakeCall<RangeStream.Chunk>();
-            call.ask(new RangeStream(node, HURRIED, new KvService(node, HURRIED)), all.build())
+            call.ask(
+                            new RangeStream(
+                                    node,
+                                    HURRIED,
+                                    new KvService(node, HURRIED, RequestInterceptor.NONE),
+                                    RequestInterceptor.NONE),
+                            all.build())
                     .onHalfClose();
             assertThat(call.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             assertThat(list.closed).isDone();
@@ -51,7 +58,8 @@ final class SlowReadersTest {
     void aSnapshotOfWhichNothingIsReadIsLetGo() throws Exception {
         try (var node = new FakeNode()) {
             var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
-            var stream = new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis());
+            var stream =
+                    new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis(), RequestInterceptor.NONE);
             var call = new FakeCall<SnapshotResponse>();
             call.ask(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
             assertThat(call.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
@@ -64,7 +72,8 @@ final class SlowReadersTest {
         try (var node = new FakeNode()) {
             node.damage = new InternalError("a fault occurred in an unsafe memory access operation");
             var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
-            var stream = new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis());
+            var stream =
+                    new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis(), RequestInterceptor.NONE);
             var call = new FakeCall<SnapshotResponse>();
             call.ready = true;
             call.ask(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
@@ -78,7 +87,7 @@ final class SlowReadersTest {
         var call = new FakeCall<LeaseKeepAliveResponse>();
         ServerCall.Listener<InputStream> listener;
         try (var node = new FakeNode()) {
-            var stream = new KeepAliveStream(node, HURRIED.maxMessageBytes());
+            var stream = new KeepAliveStream(node, HURRIED.maxMessageBytes(), RequestInterceptor.NONE);
             listener =
                     call.ask(stream, LeaseKeepAliveRequest.newBuilder().setID(7).build());
         }
@@ -126,7 +135,11 @@ final class SlowReadersTest {
                 Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build());
         try (var node = new FakeNode()) {
             var unaryHandler = new UnaryHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
-                    LeaseTimeToLiveRequest.parser(), 1000, node, (_, _, asked) -> asked.done(answer));
+                    LeaseTimeToLiveRequest.parser(),
+                    1000,
+                    node,
+                    RequestInterceptor.NONE,
+                    (_, _, asked) -> asked.done(answer));
             var listener = call.ask(unaryHandler, LeaseTimeToLiveRequest.getDefaultInstance());
             listener.onHalfClose();
             assertThat(outlet.unsent).hasValue(bytes);
@@ -153,7 +166,7 @@ final class SlowReadersTest {
                 Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build());
         try (var node = new FakeNode()) {
             var unaryHandler = new UnaryHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
-                    LeaseTimeToLiveRequest.parser(), 1000, node, (_, _, _) -> {
+                    LeaseTimeToLiveRequest.parser(), 1000, node, RequestInterceptor.NONE, (_, _, _) -> {
                         throw new AssertionError("that was no request");
                     });
             var listener = unaryHandler.startCall(call, new Metadata());

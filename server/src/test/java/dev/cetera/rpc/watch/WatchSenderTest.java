@@ -14,6 +14,7 @@ import dev.cetera.rpc.DirectConnection;
 import dev.cetera.rpc.FakeCall;
 import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.Attributes;
@@ -88,7 +89,8 @@ final class WatchSenderTest {
     private WatchCall begin(WatchDispatcher turns) {
         var call = new FakeCall<WatchMessage>(
                 Attributes.newBuilder().set(ChunkedResponseSink.KEY, connection).build());
-        var watch = new WatchCall(call, new RpcLimits(128, 1 << 20), turns, WatchCall.Leader.NOT_NEEDED);
+        var watch = new WatchCall(
+                call, new RpcLimits(128, 1 << 20), turns, WatchCall.Leader.NOT_NEEDED, RequestInterceptor.NONE);
         watch.begin();
         return watch;
     }
@@ -141,7 +143,8 @@ final class WatchSenderTest {
 
         Caller(WatchDispatcher turns) {
             var services = new MutableHandlerRegistry();
-            services.addService(new WatchService(turns, new RpcLimits(128, 1 << 20)).definition());
+            services.addService(
+                    new WatchService(turns, new RpcLimits(128, 1 << 20), RequestInterceptor.NONE).definition());
             var calls = new InProcessChannel();
             calls.serve(services);
             this.turns = turns;

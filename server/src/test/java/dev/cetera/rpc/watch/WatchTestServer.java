@@ -8,6 +8,7 @@ import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.watch.EventRing;
@@ -69,7 +70,9 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
                 broken::set);
         loop.start();
         server = new TestServer(
-                times, List.of(new WatchService(loop.turns(), new RpcLimits(128, 1_500_000)).definition()));
+                times,
+                List.of(new WatchService(loop.turns(), new RpcLimits(128, 1_500_000), RequestInterceptor.NONE)
+                        .definition()));
         channel = NettyChannelBuilder.forAddress(server.address())
                 // Left to itself, a client's window grows with the line's speed.
                 .flowControlWindow(1 << 20)

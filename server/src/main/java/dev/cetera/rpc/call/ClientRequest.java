@@ -1,0 +1,137 @@
+package dev.cetera.rpc.call;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
+import dev.cetera.node.StageListener;
+import dev.cetera.rpc.ClientConnection;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// A parsed request and, once it has completed, its result, as a [RequestInterceptor] sees them. Confined to the thread
+/// that starts it, and then to the one that completes it.
+public final class ClientRequest {
+    private final RequestInterceptor interceptor;
+    private final ServerCall<?, ?> call;
+    private final Metadata headers;
+    private final Caller caller;
+    private final Client client;
+    private final Message message;
+    private final long startNanos = System.nanoTime();
+
+    private @Nullable StageListener stages;
+    private long endNanos;
+    private Status status = Status.OK;
+    private @Nullable Object response;
+
+    public ClientRequest(
+            RequestInterceptor interceptor, ServerCall<?, ?> call, Metadata headers, Caller caller, Message message) {
+        this.interceptor = interceptor;
+        this.call = call;
+        this.headers = headers;
+        this.caller = caller;
+        this.client = Client.of(caller, ClientConnection.of(call.getAttributes()));
+        this.message = message;
+    }
+
+    /// Starts an operation unless the interceptor refuses the request, and reports its result to the interceptor and
+    /// then to `callback`.
+    ///
+    /// @return the interceptor's refusal, which the caller must send; or null if the operation has started
+    public <A> @Nullable Status start(Consumer<Callback<A>> operation, Callback<A> callback) {
+        var refusal = interceptor.admit(this);
+        if (refusal != null) {
+            complete(refusal, null);
+            return refusal;
+        }
+        var reporting = new Callback<A>() {
+            @Override
+            public void done(A value) {
+                complete(Status.OK, value);
+                callback.done(value);
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                complete(why.status(), null);
+                callback.refused(why);
+            }
+        };
+        if (stages == null) {
+            operation.accept(reporting);
+        } else {
+            ScopedValue.where(StageListener.CURRENT, stages).run(() -> operation.accept(reporting));
+        }
+        return null;
+    }
+
+    /// Reports the result of a request that did not go through [#start].
+    public void complete(Status result, @Nullable Object value) {
+        endNanos = System.nanoTime();
+        status = result;
+        response = value;
+        interceptor.completed(this);
+    }
+
+    public ServerCall<?, ?> call() {
+        return call;
+    }
+
+    public Metadata headers() {
+        return headers;
+    }
+
+    public Caller caller() {
+        return caller;
+    }
+
+    public Client client() {
+        return client;
+    }
+
+    public Message message() {
+        return message;
+    }
+
+    /// Returns the start in [System#nanoTime].
+    public long startNanos() {
+        return startNanos;
+    }
+
+    /// Sets the receiver of the times of the request's stages. Only [RequestInterceptor#admit] may call it.
+    public void reportStagesTo(StageListener listener) {
+        stages = listener;
+    }
+
+    public @Nullable StageListener stageListener() {
+        return stages;
+    }
+
+    // The result
+
+    public long elapsedNanos() {
+        return endNanos - startNanos;
+    }
+
+    public Status status() {
+        return status;
+    }
+
+    /// Returns a message, or a [RangeEncoder] for a range; null after an error.
+    public @Nullable Object response() {
+        return response;
+    }
+
+    /// Returns the encoded size of the response, or 0 if that is unknown.
+    public long responseBytes() {
+        return switch (response) {
+            case RangeEncoder range -> range.size();
+            case Message other -> other.getSerializedSize();
+            case null, default -> 0;
+        };
+    }
+}

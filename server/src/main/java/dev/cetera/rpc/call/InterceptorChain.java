@@ -1,0 +1,51 @@
+package dev.cetera.rpc.call;
+
+import dev.cetera.watch.Events;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// See [RequestInterceptor#chain]. Immutable.
+record InterceptorChain(List<RequestInterceptor> interceptors) implements RequestInterceptor {
+    @Override
+    public @Nullable Status admit(ClientRequest request) {
+        for (var interceptor : interceptors) {
+            var refusal = interceptor.admit(request);
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public void completed(ClientRequest request) {
+        for (var interceptor : interceptors) {
+            interceptor.completed(request);
+        }
+    }
+
+    @Override
+    public void eventsSent(Client client, Events events) {
+        for (var interceptor : interceptors) {
+            interceptor.eventsSent(client, events);
+        }
+    }
+
+    @Override
+    public void v2Completed(Client client, String method, String path, int status) {
+        for (var interceptor : interceptors) {
+            interceptor.v2Completed(client, method, path, status);
+        }
+    }
+
+    @Override
+    public ServerServiceDefinition wrap(ServerServiceDefinition service) {
+        var wrapped = service;
+        for (var interceptor : interceptors) {
+            wrapped = interceptor.wrap(wrapped);
+        }
+        return wrapped;
+    }
+}

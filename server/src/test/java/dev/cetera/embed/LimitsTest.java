@@ -1,0 +1,220 @@
+package dev.cetera.embed;
+
+import static dev.cetera.embed.Requests.as;
+import static dev.cetera.embed.Requests.bytes;
+import static dev.cetera.embed.Requests.delete;
+import static dev.cetera.embed.Requests.enableAuth;
+import static dev.cetera.embed.Requests.get;
+import static dev.cetera.embed.Requests.http;
+import static dev.cetera.embed.Requests.nested;
+import static dev.cetera.embed.Requests.put;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.v3lockpb.LockGrpc;
+import dev.cetera.api.v3lockpb.LockRequest;
+import dev.cetera.config.Config;
+import dev.cetera.testkit.Await;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `--limits-file` on a real member.
+class LimitsTest {
+    private static final Duration SOON = Duration.ofSeconds(30);
+
+    @TempDir
+    Path dir;
+
+    private Path write(String entries) throws IOException {
+        return Files.writeString(dir.resolve("limits.yml"), "limits: [" + entries + "]");
+    }
+
+    private RunningMember start(String entries) throws Exception {
+        return new RunningMember(
+                dir.resolve("data"), "--limits-file=" + write(entries), "--bcrypt-cost=4", "--election-timeout=500");
+    }
+
+    private static void assertRefused(ThrowingCallable call, String limit) {
+        assertThatThrownBy(call).isInstanceOfSatisfying(StatusRuntimeException.class, refused -> {
+            assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(refused.getStatus().getDescription()).startsWith("etcdserver: limit exceeded: " + limit);
+        });
+    }
+
+    /// Returns the value of the first sample whose line starts with `name` and contains `label`, or -1.
+    private static long metric(RunningMember member, String name, String label) throws IOException {
+        return http(member, "GET /metrics", "")
+                .lines()
+                .filter(line -> line.startsWith(name) && line.contains(label))
+                .mapToLong(line -> Long.parseLong(line.substring(line.lastIndexOf(' ') + 1)))
+                .findFirst()
+                .orElse(-1);
+    }
+
+    @Test
+    void aFullPrefixRefusesGrowthOnEveryWayInAndNothingElse() throws Exception {
+        try (var member = start("{prefix: /q/, max-bytes: 28}, {prefix: /k/, max-keys: 1}")) {
+            var kv = KVGrpc.newBlockingStub(member.channel());
+            var _ = kv.put(put("/q/a", "1234567890"));
+            assertRefused(() -> kv.txn(nested(put("/q/b", "12345"), put("/q/c", "12345"))), "max-bytes 28 for");
+            var _ = kv.put(put("/q/b", "1234567890"));
+
+            assertRefused(() -> kv.put(put("/q/a", "12345678901")), "max-bytes 28 for prefix \"/q/\"");
+            assertRefused(
+                    () -> LockGrpc.newBlockingStub(member.channel())
+                            .lock(LockRequest.newBuilder()
+                                    .setName(bytes("/q/lock"))
+                                    .build()),
+                    "max-bytes");
+            assertThat(http(member, "POST /v3beta/kv/put", "{\"key\":\"L3EvYw==\"}"))
+                    .contains("limit exceeded");
+            assertThat(metric(member, "cetera_limit_refusals_total", "max-bytes"))
+                    .isEqualTo(4);
+            var _ = kv.put(put("/q/a", "same-size!"));
+            var _ = kv.put(put("/q", "outside of the prefix"));
+            var _ = kv.deleteRange(delete("/q/a", ""));
+            var _ = kv.put(put("/q/c", "1234567890"));
+
+            var _ = kv.put(put("/k/a", ""));
+            var _ = kv.put(put("/k/a", "larger"));
+            assertRefused(() -> kv.txn(nested(put("/k/b", ""))), "max-keys 1");
+        }
+    }
+
+    @Test
+    void theUseIsExactWhenALimitIsAddedUnderWritesAndAfterARestart() throws Exception {
+        var quota = "{prefix: /q/, max-bytes: 1GiB, max-keys: 100000}";
+        try (var member = start("")) {
+            var stop = new AtomicBoolean();
+            var writer = CompletableFuture.runAsync(() -> writeAtRandom(member, stop), Thread::startVirtualThread);
+            var kv = KVGrpc.newBlockingStub(member.channel());
+            Await.await(
+                    "some writes", SOON, () -> kv.range(get("x")).getHeader().getRevision() > 100);
+            write(quota);
+            Await.await("the limit is loaded", SOON, () -> metric(member, "cetera_limit_used", "max-keys") >= 0);
+            long loadedAt = kv.range(get("x")).getHeader().getRevision();
+            Await.await(
+                    "more writes", SOON, () -> kv.range(get("x")).getHeader().getRevision() > loadedAt + 200);
+            stop.set(true);
+            writer.join();
+            awaitExactUse(member);
+        }
+        try (var member = start(quota)) {
+            awaitExactUse(member);
+        }
+    }
+
+    private static void writeAtRandom(RunningMember member, AtomicBoolean stop) {
+        var kv = KVGrpc.newBlockingStub(member.channel());
+        var leases = LeaseGrpc.newBlockingStub(member.channel());
+        var random = new Random(1);
+        var _ = kv.put(put("/q/kept", "value"));
+        while (!stop.get()) {
+            var key = (random.nextInt(4) == 0 ? "/p/" : "/q/") + random.nextInt(100);
+            var request = put(key, "v".repeat(random.nextInt(300)));
+            switch (random.nextInt(8)) {
+                case 0 -> {
+                    var _ = kv.deleteRange(delete(key, key + "9"));
+                }
+                case 1 -> {
+                    long lease = leases.leaseGrant(
+                                    LeaseGrantRequest.newBuilder().setTTL(60).build())
+                            .getID();
+                    var _ = kv.put(request.toBuilder().setLease(lease).build());
+                    var _ = leases.leaseRevoke(
+                            LeaseRevokeRequest.newBuilder().setID(lease).build());
+                }
+                default -> {
+                    var _ = kv.txn(nested(request, put(key + "-twin", "v")));
+                }
+            }
+        }
+    }
+
+    private static void awaitExactUse(RunningMember member) {
+        var all = KVGrpc.newBlockingStub(member.channel())
+                .range(get("/q/").toBuilder().setRangeEnd(bytes("/q0")).build())
+                .getKvsList();
+        long size = all.stream()
+                .mapToLong(kv -> kv.getKey().size() + kv.getValue().size())
+                .sum();
+        Await.await(
+                all.size() + " keys of " + size + " bytes",
+                SOON,
+                () -> metric(member, "cetera_limit_used", "max-keys") == all.size()
+                        && metric(member, "cetera_limit_used", "max-bytes") == size);
+    }
+
+    @Test
+    void ratesApplyToTheirUserAndSpareWhatFreesSpace() throws Exception {
+        try (var member = start("{user: batch, writes-per-second: 0, read-bytes-per-second: 1}")) {
+            enableAuth(member.channel(), "root", "batch");
+            var root = KVGrpc.newBlockingStub(as(member.channel(), "root"));
+            var channel = as(member.channel(), "batch");
+            var batch = KVGrpc.newBlockingStub(channel);
+            var _ = root.put(put("key", "v".repeat(1000)));
+
+            assertRefused(() -> batch.put(put("other", "")), "writes-per-second 0 for user \"batch\"");
+            assertRefused(
+                    () -> LeaseGrpc.newBlockingStub(channel)
+                            .leaseGrant(
+                                    LeaseGrantRequest.newBuilder().setTTL(60).build()),
+                    "writes-per-second");
+            assertThat(batch.range(get("key")).getCount()).isEqualTo(1);
+            assertRefused(() -> batch.range(get("key")), "read-bytes-per-second 1");
+            assertThat(root.range(get("key")).getCount()).isEqualTo(1);
+            var _ = batch.txn(nested(put("key", "smaller")));
+            assertThat(batch.deleteRange(delete("key", "")).getDeleted()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aCallerWithoutPermissionLearnsNothingFromALimit() throws Exception {
+        try (var member = start("{prefix: /q/, max-keys: 0}")) {
+            enableAuth(member.channel(), "root");
+
+            assertThatThrownBy(() -> KVGrpc.newBlockingStub(as(member.channel(), "guest"))
+                            .put(put("/q/a", "")))
+                    .hasMessageContaining("permission denied");
+        }
+    }
+
+    @Test
+    void anInvalidFileStopsAStartAndIsIgnoredByAReload() throws Exception {
+        var config = Config.ofFlags(
+                "--data-dir=" + dir.resolve("data"),
+                "--limits-file=" + write("{prefix: a}"),
+                "--listen-client-urls=http://127.0.0.1:0",
+                "--advertise-client-urls=http://127.0.0.1:0",
+                "--listen-peer-urls=http://127.0.0.1:0");
+        assertThatThrownBy(() -> Cetera.start(config, _ -> {})).hasMessageContaining("line 1: the entry needs");
+        assertThat(dir.resolve("data")).doesNotExist();
+
+        try (var member = start("{address: 127.0.0.1, writes-per-second: 0}")) {
+            var kv = KVGrpc.newBlockingStub(member.channel());
+            write("{address: 127.0.0.1}");
+            Await.await("the reload fails", SOON, () -> metric(member, "cetera_limits_file_valid", "") == 0);
+            assertRefused(() -> kv.put(put("key", "")), "writes-per-second 0 for address 127.0.0.1");
+            assertThat(http(member, "POST /v3beta/kv/put", "{\"key\":\"a2V5\"}"))
+                    .contains("limit exceeded");
+
+            write("");
+            Await.await("the reload works", SOON, () -> metric(member, "cetera_limits_file_valid", "") == 1);
+            var _ = kv.put(put("key", ""));
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package dev.cetera.embed;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+
+/// Short forms of the requests that the tests of the interceptors send.
+final class Requests {
+    static final String PASSWORD = "the-password";
+
+    private Requests() {}
+
+    static ByteString bytes(String text) {
+        return ByteString.copyFromUtf8(text);
+    }
+
+    static PutRequest put(String key, String value) {
+        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
+    }
+
+    static RangeRequest get(String key) {
+        return RangeRequest.newBuilder().setKey(bytes(key)).build();
+    }
+
+    static DeleteRangeRequest delete(String key, String end) {
+        return DeleteRangeRequest.newBuilder()
+                .setKey(bytes(key))
+                .setRangeEnd(bytes(end))
+                .build();
+    }
+
+    /// Returns a transaction that has the puts in a nested one.
+    static TxnRequest nested(PutRequest... puts) {
+        var inner = TxnRequest.newBuilder();
+        for (var put : puts) {
+            inner.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        }
+        return TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(inner))
+                .build();
+    }
+
+    static Channel withHeader(Channel channel, String name, String value) {
+        var headers = new Metadata();
+        headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /// Adds users with the role root and one named `guest` without a role, and enables authentication.
+    static void enableAuth(Channel channel, String... roots) {
+        var auth = AuthGrpc.newBlockingStub(channel);
+        for (var user : roots) {
+            var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
+                    .setName(user)
+                    .setPassword(PASSWORD)
+                    .build());
+            var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                    .setUser(user)
+                    .setRole("root")
+                    .build());
+        }
+        var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
+                .setName("guest")
+                .setPassword(PASSWORD)
+                .build());
+        var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    static String token(Channel channel, String user) {
+        return AuthGrpc.newBlockingStub(channel)
+                .authenticate(AuthenticateRequest.newBuilder()
+                        .setName(user)
+                        .setPassword(PASSWORD)
+                        .build())
+                .getToken();
+    }
+
+    static Channel as(Channel channel, String user) {
+        return withHeader(channel, "token", token(channel, user));
+    }
+
+    static String http(RunningMember member, String methodAndPath, String body) throws IOException {
+        return member.raw(methodAndPath + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
+                + body.getBytes(StandardCharsets.UTF_8).length + "\r\n\r\n" + body);
+    }
+}
