@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param tls the TLS context for fetching members' metrics; null for cleartext
 /// @param doctor runs the cluster checks; it is called by one thread at a time
 /// @param status requests the cluster status; empty if no member reports it
+/// @param usage requests the load and the largest prefixes; empty if no member reports them
 /// @param diagnosis returns a line `ENDPOINT: CAUSE` for each endpoint that it cannot reach
 /// @param certificateUser the common name of the client certificate, which is the user unless the client logs in
 public record ConsoleOptions(
@@ -24,5 +25,6 @@ public record ConsoleOptions(
         @Nullable SSLContext tls,
         Supplier<List<Finding>> doctor,
         Supplier<Optional<ClusterStatus>> status,
+        Supplier<Optional<UsageReport>> usage,
         Supplier<List<String>> diagnosis,
         @Nullable String certificateUser) {}

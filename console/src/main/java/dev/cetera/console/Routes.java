@@ -65,6 +65,9 @@ final class Routes {
     /// The cluster status, or null if no member reports it.
     record StatusResult(@Nullable ClusterStatus status) {}
 
+    /// The usage, or null if no member reports it.
+    record TopResult(@Nullable UsageReport usage) {}
+
     Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
         var login = client.config().login().map(ClientConfig.Login::user).orElse(null);
         var kv = client.kv().within(options.timeout());
@@ -157,6 +160,8 @@ final class Routes {
         read("cluster", _ -> overview.get());
         var status = new Cached<>(SAMPLE_LIFETIME, options.status());
         read("status", _ -> new StatusResult(status.get().orElse(null)));
+        var usage = new Cached<>(SAMPLE_LIFETIME, options.usage());
+        read("top", _ -> new TopResult(usage.get().orElse(null)));
         read("findings", _ -> findings.get());
 
         Map<String, Consumer<Parameters>> maintenance = Map.of(

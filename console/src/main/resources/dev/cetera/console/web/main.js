@@ -10,6 +10,7 @@ import { KeysView } from "./views/keys.js";
 import { LeasesView } from "./views/leases.js";
 import { ReadableRanges } from "./views/scope.js";
 import { SpaceView } from "./views/space.js";
+import { TopView } from "./views/top.js";
 import { WatchView } from "./views/watch.js";
 import { badge, Dialog, icon, loaded, useDialog } from "./widgets.js";
 
@@ -23,10 +24,11 @@ const VIEWS = [
   { name: "space", title: "Space", view: SpaceView },
   { name: "leases", title: "Leases", view: LeasesView },
   { name: "access", title: "Access", view: AccessView },
+  { name: "top", title: "Top", view: TopView },
 ];
 
 const SHORTCUTS = [
-  ["1 – 6", "Switch view"],
+  ["1 – 7", "Switch view"],
   ["/", "Focus the search field"],
   ["f", "Focus the field that finds text in keys"],
   ["↑ ↓ ← →", "Move in the key tree"],

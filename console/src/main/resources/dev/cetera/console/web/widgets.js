@@ -15,6 +15,7 @@ const ICONS = {
   space: "M4 4h16v16H4zM13 4v16M13 12h7M4 15h9",
   leases: "M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0zM12 7v5l3 2",
   access: "M16 8a4 4 0 1 1-8 0 4 4 0 0 1 8 0zM4 20c1-6 15-6 16 0",
+  top: "M4 6h16M4 12h11M4 18h6",
   folder: "M3 6h6l2 2h10v11H3z",
   file: "M6 3h8l4 4v14H6zM14 3v4h4",
   chevron: "M9 6l6 6-6 6",

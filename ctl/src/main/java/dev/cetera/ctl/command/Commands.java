@@ -66,6 +66,7 @@ public final class Commands {
                     CheckCommands.with(V2StoreCheckCommand.V2STORE),
                     DowngradeCommands.DOWNGRADE,
                     ClusterCommands.CLUSTER,
+                    ClusterCommands.TOP,
                     SnapshotCommands.HASHKV,
                     Command.of(
                             "options",

@@ -74,8 +74,8 @@ final class ConsoleCommand {
             var timeout = session.timeout();
             var client = session.client(withBoundedResponses(target));
             boolean allowWrites = session.flags().is("allow-writes");
-            var status = new ConsoleStatusSource(target, timeout);
-            session.atEnd(status::close);
+            var reports = new ConsoleReports(target, timeout);
+            session.atEnd(reports::close);
             try {
                 return ConsoleServer.start(
                         client,
@@ -85,7 +85,8 @@ final class ConsoleCommand {
                                 timeout,
                                 target.security(),
                                 () -> findings(target, timeout),
-                                status,
+                                reports::status,
+                                reports::usage,
                                 () -> diagnose(target),
                                 certificateUser(target)));
             } catch (BindException e) {

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.rpc;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.client.ConnectionException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.RefusedException;
@@ -17,6 +18,12 @@ public final class RpcException extends RuntimeException {
     /// Returns whether the member does not have the method.
     public boolean isUnimplemented() {
         return String.valueOf(getMessage()).startsWith("rpc error: code = Unimplemented");
+    }
+
+    /// Returns whether the caller is no user, or lacks a permission.
+    public boolean isDenied() {
+        return Refusal.PERMISSION_DENIED.text().equals(getMessage())
+                || Refusal.USER_EMPTY.text().equals(getMessage());
     }
 
     private static String told(CallFailure failure) {

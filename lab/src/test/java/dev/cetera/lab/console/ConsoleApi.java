@@ -35,7 +35,9 @@ final class ConsoleApi implements AutoCloseable {
 
     ConsoleApi(Client client, boolean allowWrites, Duration timeout) throws IOException {
         server = ConsoleServer.start(
-                client, new ConsoleOptions(0, allowWrites, timeout, null, List::of, Optional::empty, List::of, null));
+                client,
+                new ConsoleOptions(
+                        0, allowWrites, timeout, null, List::of, Optional::empty, Optional::empty, List::of, null));
         url = URI.create(server.url());
     }
 

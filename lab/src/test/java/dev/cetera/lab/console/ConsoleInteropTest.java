@@ -487,6 +487,9 @@ class ConsoleInteropTest {
         browser.click("Cluster");
         browser.awaitText("main", "Degraded", "2 of 3", "Unreachable");
         browser.awaitText("main", "Quorum and autopilot", "Tolerates 0 failures");
+        browser.click("Top");
+        browser.awaitText("main", "Load by prefix", "address 127.0.0.1", "Largest prefixes", "(unreachable)");
+        browser.click("Cluster");
     }
 
     private static void showMissingPermissionsAndAnOutage(Cluster cluster, String readerUrl) throws Exception {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.ceterapb.ClusterStatusGrpc;
+import dev.cetera.api.ceterapb.UsageGrpc;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -52,6 +53,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             ElectionGrpc.getServiceDescriptor(),
             LockGrpc.getServiceDescriptor(),
             ClusterStatusGrpc.getServiceDescriptor(),
+            UsageGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor());
 
     /// Methods that clear the whole cache, because they change keys, history or permissions that cannot be derived

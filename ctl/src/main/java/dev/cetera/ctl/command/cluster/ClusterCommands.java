@@ -5,7 +5,7 @@ import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.session.Session;
 import java.util.List;
 
-/// The `cluster` commands, which act on a cluster as a whole. etcdctl has none of them.
+/// `top` and the `cluster` commands, which act on a cluster as a whole. etcdctl has none of them.
 public final class ClusterCommands {
     public static final Command<Session> CLUSTER = Command.group(
             "cluster <subcommand>",
@@ -48,6 +48,14 @@ public final class ClusterCommands {
                             Flag.bool("if-present", false, "succeed if there is no such member")),
                     changeRelease("upgrade", "Raises the release that the cluster presents, online", false),
                     changeRelease("downgrade", "Lowers the release that the cluster presents, online", true)));
+
+    public static final Command<Session> TOP = Command.of(
+            "top [options]",
+            "Shows the busiest prefixes and clients of the last minute, and the largest prefixes",
+            session -> TopCommand.run(session),
+            Flag.text("sort", "requests", "the column to sort by: requests, read, written, events, time or keys"),
+            Flag.number("limit", 10, "the number of rows of each table, at most 100"),
+            Flag.bool("once", false, "print one report, also on a terminal"));
 
     private ClusterCommands() {}
 

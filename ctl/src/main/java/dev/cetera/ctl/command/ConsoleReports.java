@@ -2,37 +2,52 @@ package dev.cetera.ctl.command;
 
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.console.ClusterStatus;
+import dev.cetera.console.UsageReport;
+import dev.cetera.console.service.ConsoleException;
 import dev.cetera.ctl.rpc.ClusterStatusQuery;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
+import dev.cetera.ctl.rpc.UsageQuery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Requests the cluster status for the console. It connects on first use, because the console also starts while the
-/// cluster is down. Thread-safe.
-final class ConsoleStatusSource implements Supplier<Optional<ClusterStatus>>, AutoCloseable {
+/// Requests what only Cetera members report, for the console. It connects on first use, because the console also starts
+/// while the cluster is down. Thread-safe.
+final class ConsoleReports implements AutoCloseable {
     private final Target target;
     private final Duration timeout;
     private volatile @Nullable Rpc rpc;
 
-    ConsoleStatusSource(Target target, Duration timeout) {
+    ConsoleReports(Target target, Duration timeout) {
         this.target = target;
         this.timeout = timeout;
     }
 
-    @Override
-    public synchronized Optional<ClusterStatus> get() {
+    private synchronized Rpc connect() {
+        var connected = rpc;
+        if (connected == null) {
+            connected = Rpc.to(target);
+            rpc = connected;
+        }
+        return connected;
+    }
+
+    Optional<UsageReport> usage() {
         try {
-            var connected = rpc;
-            if (connected == null) {
-                connected = Rpc.to(target);
-                rpc = connected;
-            }
-            return ClusterStatusQuery.send(connected, timeout).map(ConsoleStatusSource::convert);
+            return UsageQuery.send(connect(), target.endpoints(), timeout);
+        } catch (RpcException failed) {
+            var reason =
+                    failed.isDenied() ? ConsoleException.Reason.NO_PERMISSION : ConsoleException.Reason.UNAVAILABLE;
+            throw new ConsoleException(reason, String.valueOf(failed.getMessage()));
+        }
+    }
+
+    Optional<ClusterStatus> status() {
+        try {
+            return ClusterStatusQuery.send(connect(), timeout).map(ConsoleReports::convert);
         } catch (RpcException _) {
             return Optional.empty(); // the list of members shows the cause
         }

@@ -1,0 +1,123 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.cetera.lab.cluster.ApiServer;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// `ceteractl top` and `--limits-file` with real processes.
+@Tag("interop")
+class UsageInteropTest {
+    private static final String NAMESPACE = "/api/v1/namespaces/default/";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private final AtomicInteger sequence = new AtomicInteger();
+
+    @Test
+    void aFloodOfKubernetesEventsIsNamedAndThenRefused() throws Exception {
+        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
+        var signed = authority.sign("member", Wish.of("kube-apiserver-etcd-client", "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var limits = Files.writeString(evidence.directory().resolve("limits.yml"), "limits: []");
+        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1))
+                .start(List.of(
+                        Program.underTest().withFlags("--initial-cluster-release=latest", "--limits-file=" + limits)));
+        var ctl = Ceteractl.at(cluster.member(0))
+                .with("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key());
+        var api = evidence.closing(
+                new ApiServer(evidence.directory(), tls, cluster.member(0).endpoint()));
+        api.awaitReady();
+        cluster.eventually("the default namespace exists", () -> createConfigMap(api) == 201);
+
+        for (int i = 0; i < 500; i++) {
+            assertThat(createEvent(api)).isEqualTo(201);
+        }
+
+        var top = top(ctl, "");
+        assertThat(first(top, "prefixes").get("name").getAsString()).isEqualTo("/registry/events/");
+        assertThat(first(top, "clients").toString()).contains("\"certificate\"", "\"kube-apiserver-etcd-client\"");
+        assertThat(first(top, "stored").get("prefix").getAsString()).isEqualTo("/registry/events/");
+        assertThat(first(top, "stored").get("keys").getAsInt()).isGreaterThanOrEqualTo(500);
+
+        Files.writeString(limits, "limits: [{prefix: /registry/events/, max-bytes: 100KiB}]");
+        cluster.eventually("events are refused", () -> createEvent(api) >= 400);
+        assertThat(createConfigMap(api)).isEqualTo(201);
+        ctl.ok("del --prefix /registry/events/");
+        assertThat(createEvent(api)).isEqualTo(201);
+    }
+
+    private int createConfigMap(ApiServer api) throws IOException, InterruptedException {
+        return api.post(NAMESPACE + "configmaps", "{\"metadata\":{\"name\":\"c" + sequence.incrementAndGet() + "\"}}");
+    }
+
+    private int createEvent(ApiServer api) throws IOException, InterruptedException {
+        return api.post(
+                NAMESPACE + "events",
+                "{\"metadata\":{\"name\":\"e" + sequence.incrementAndGet() + "\"},\"message\":\"" + "x".repeat(500)
+                        + "\",\"involvedObject\":{\"namespace\":\"default\"}}");
+    }
+
+    @Test
+    void besideAnEtcdLeaderWithAuthAndAMemberDown() throws Exception {
+        var limits =
+                Files.writeString(evidence.directory().resolve("limits.yml"), "limits: [{prefix: /q/, max-keys: 1}]");
+        var ours = Program.underTest().withFlags("--initial-cluster-release=3.7", "--limits-file=" + limits);
+        var cluster =
+                evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(Program.etcd("3.7"), ours, ours));
+        var etcd = cluster.member(0);
+        cluster.moveLeader(etcd);
+        for (var command :
+                List.of("user add root:secret", "user grant-role root root", "user add guest:secret", "auth enable")) {
+            Ceteractl.at(etcd).ok(command);
+        }
+
+        asRoot(etcd).ok("put /q/a 1");
+        asRoot(etcd).ok("put /q/b 2"); // an etcd member enforces no limit
+        asRoot(cluster.member(1)).ok("get /q/b");
+        assertThat(asRoot(cluster.member(1)).run("put /q/c 3").err())
+                .contains("etcdserver: limit exceeded: max-keys 1 for prefix \"/q/\"");
+        asRoot(cluster.member(2)).ok("put /other/key value");
+
+        var top = top(asRoot(etcd), " --sort=written");
+        assertThat(top.getAsJsonArray("members")).map(JsonElement::getAsString).containsExactlyInAnyOrder("m2", "m3");
+        assertThat(first(top, "prefixes").get("name").getAsString()).isEqualTo("/other/");
+        assertThat(first(top, "clients").toString()).contains("\"user\"", "\"root\"");
+        assertThat(Ceteractl.at(etcd).with("--user=guest:secret").run("top").err())
+                .contains("permission denied");
+
+        cluster.member(2).kill();
+        assertThat(asRoot(cluster.member(1)).ok("top"))
+                .contains("on m2; without", "m1 (does not report usage)", "m3 (unreachable)", "user root")
+                .containsPattern("/q/ \\| +2 \\| +10 B");
+    }
+
+    private static Ceteractl asRoot(Member member) {
+        return Ceteractl.at(member).with("--user=root:secret");
+    }
+
+    private static JsonObject top(Ceteractl ctl, String flags) {
+        return JsonParser.parseString(ctl.ok("top -w json" + flags)).getAsJsonObject();
+    }
+
+    private static JsonObject first(JsonObject top, String list) {
+        return top.getAsJsonArray(list).get(0).getAsJsonObject();
+    }
+}
