@@ -2,6 +2,7 @@ package dev.cetera.lab.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.cetera.client.Client;
 import dev.cetera.client.GetOption;
 import dev.cetera.client.Key;
@@ -29,6 +30,8 @@ import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +41,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -292,5 +296,57 @@ class S3BackupInteropTest {
         var etcdutl = List.of(ReferencePrograms.path("etcdctl-3.7", "etcdutl").toString());
         var line = Line.of("snapshot restore " + plain + " --data-dir=" + site.dir.resolve("go"));
         assertThat(tools.process(etcdutl, Map.of(), line).code()).isZero();
+    }
+
+    /// The SDK reads a web identity from the process's own environment. One mock plays both STS and the store.
+    @Test
+    void aWebIdentityIsExchangedForTheCredentialsOfTheStore() throws Exception {
+        var requests = new CopyOnWriteArrayList<String>();
+        var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
+            try (exchange) {
+                var headers = exchange.getRequestHeaders();
+                requests.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8) + " "
+                        + headers.getFirst("Authorization") + " " + headers.getFirst("X-Amz-Security-Token"));
+                boolean isSts = exchange.getRequestMethod().equals("POST");
+                var body = isSts ? """
+                        <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+                        <AccessKeyId>issued-key</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
+                        <SessionToken>issued-session</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>
+                        </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
+                        """ : "<Error><Code>NoSuchKey</Code></Error>";
+                exchange.sendResponseHeaders(isSts ? 200 : 404, 0);
+                exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        server.start();
+        evidence.closing(() -> server.stop(0));
+        var url = "http://127.0.0.1:" + server.getAddress().getPort();
+        var dir = evidence.directory();
+        var command = new ProcessBuilder(
+                Program.repository().resolve("bin/ceteractl").toString(),
+                "snapshot",
+                "status",
+                "s3://bucket/absent.db");
+        command.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
+        var environment = Map.of(
+                "AWS_ENDPOINT_URL",
+                url,
+                "AWS_ENDPOINT_URL_STS",
+                url,
+                "AWS_REGION",
+                "us-east-1",
+                "AWS_ROLE_ARN",
+                "arn:aws:iam::000000000000:role/backup",
+                "AWS_WEB_IDENTITY_TOKEN_FILE",
+                Files.writeString(dir.resolve("token"), "the-identity").toString(),
+                "AWS_EC2_METADATA_DISABLED",
+                "true");
+
+        var process = evidence.closing(new BackupProcess(dir, command, environment, ""));
+
+        assertThat(process.awaitExit()).isNotZero();
+        assertThat(requests).as(process.log()).hasSizeGreaterThan(1);
+        assertThat(requests.getFirst()).contains("AssumeRoleWithWebIdentity", "WebIdentityToken=the-identity");
+        assertThat(requests.getLast()).contains("Credential=issued-key/").endsWith("issued-session");
     }
 }
