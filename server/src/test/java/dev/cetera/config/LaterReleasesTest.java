@@ -102,15 +102,12 @@ final class LaterReleasesTest {
     @Test
     void aFlagWithoutEffectIsReportedOnce() {
         var run = (Outcome.Run) CommandLine.read(
-                List.of(
-                        "--data-dir=d",
-                        "--experimental-enable-distributed-tracing",
-                        "--feature-gates=PriorityRequest=true"),
+                List.of("--data-dir=d", "--next-cluster-version-compatible", "--feature-gates=PriorityRequest=true"),
                 Map.of());
         assertThat(run.notes())
                 .extracting(Note::text)
                 .containsExactlyInAnyOrder(
-                        "--experimental-enable-distributed-tracing has no effect in this version, ignoring it",
+                        "--next-cluster-version-compatible has no effect in this version, ignoring it",
                         "the feature gate PriorityRequest has no effect in this version, ignoring it");
     }
 

@@ -398,9 +398,10 @@ final class KvServiceTest {
             assertThat(log.lines)
                     .singleElement()
                     .asString()
-                    .matches("start time = .*, time spent = .*s, remote = 127\\.0\\.0\\.1:\\d+, "
-                            + "response type = /etcdserverpb\\.KV/Put, request count = 1, request size = 6, "
-                            + "response count = 0, response size = \\d+, request content = key:\"a\" value_size:1 ");
+                    .matches(
+                            "start time = .*, time spent = .*s, remote = 127\\.0\\.0\\.1:\\d+, "
+                                    + "response type = /etcdserverpb\\.KV/Put, request count = 1, request size = 6, "
+                                    + "response count = 0, response size = \\d+, request content = key:\"a\" value_size:1 , client = 127\\.0\\.0\\.1");
         } finally {
             logger.setLevel(null);
         }
