@@ -230,6 +230,7 @@ public final class Cetera implements AutoCloseable {
                         .map(alarm -> new ClusterMetrics.Alarm(
                                 alarm.getMemberID(), alarm.getAlarm().name()))
                         .toList());
+        listeners.certificateExpiries().forEach(metrics.files::followCertificate);
         listeners.logClientTls();
         serveMetrics(listeners, node);
         var all = new Services(node, limits, metrics, running.services(), certificates(), running.interceptor());

@@ -15,6 +15,7 @@ import dev.cetera.net.ListenOptions.Serves;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.bootstrap.DirPermissionCheck;
 import dev.cetera.tls.AllowedNames;
+import dev.cetera.tls.CertificateExpiry;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.SelfSigned;
 import dev.cetera.tls.ServerTls;
@@ -25,10 +26,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -228,6 +232,11 @@ public final class Listeners {
             clientTls = tls;
         }
         return tls;
+    }
+
+    /// Returns the expiry of each certificate and CA file, by its path.
+    Map<String, Supplier<Instant>> certificateExpiries() throws IOException {
+        return CertificateExpiry.of(List.of(clients, peers, TlsSettings.outgoing(config, TlsSide.PEER, peers)));
     }
 
     /// Logs the client TLS settings. Called once the member is running.

@@ -44,6 +44,15 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         metrics.server.proposalsPending.follow(() -> member.figures().pending());
         metrics.server.quotaBytes.set((double) config.shownQuotaBytes());
         metrics.disk.walWriteBytes.follow(() -> member.figures().walBytes());
+        member.backend().observeCommits(phases -> {
+            metrics.disk.commitRebalance.observeNanos(phases.rebalanceNanos());
+            metrics.disk.commitSpill.observeNanos(phases.spillNanos());
+            metrics.disk.commitWrite.observeNanos(phases.writeNanos());
+        });
+        metrics.files.followDirectory("data", config.dataDir());
+        if (config.walDir() != null) {
+            metrics.files.followDirectory("wal", config.logDir());
+        }
         metrics.mvcc.backendBytes.follow(() -> member.backend().size());
         metrics.mvcc.backendBytesInUse.follow(() -> member.backend().sizeInUse());
         metrics.mvcc.compactRevision.follow(() -> member.store().view().compactRevision());

@@ -6,6 +6,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,17 @@ public final class GrpcMetrics {
     private static final Map<String, String> STREAM_APIS =
             Map.of("etcdserverpb.Watch/Watch", "watch", "etcdserverpb.Lease/LeaseKeepAlive", "lease-keepalive");
 
+    /// The methods that have a duration histogram at every level of detail, because etcd's alert on slow requests
+    /// needs one. Methods that wait by design, such as Lock, Compact and Authenticate, would make that alert fire.
+    private static final Set<String> ALWAYS_TIMED = Set.of(
+            "etcdserverpb.KV/Range",
+            "etcdserverpb.KV/Put",
+            "etcdserverpb.KV/DeleteRange",
+            "etcdserverpb.KV/Txn",
+            "etcdserverpb.Lease/LeaseGrant",
+            "etcdserverpb.Lease/LeaseRevoke",
+            "etcdserverpb.Maintenance/Status");
+
     private final Registry registry;
     private final Detail detail;
     /// Filled while services are registered, read afterwards.
@@ -58,7 +70,7 @@ public final class GrpcMetrics {
         public final Counter received;
         public final Counter sent;
         private final Counter[] handled = new Counter[CODES.length];
-        /// Null if duration histograms are disabled.
+        /// Null if the method is not timed.
         private final @Nullable Histogram handling;
 
         private final @Nullable Counter receiveFailures;
@@ -83,7 +95,7 @@ public final class GrpcMetrics {
                         "grpc_type",
                         type(method));
             }
-            handling = detail == Detail.BASIC
+            handling = detail == Detail.BASIC && !ALWAYS_TIMED.contains(method.getFullMethodName())
                     ? null
                     : registry.histogram(
                             "grpc_server_handling_seconds", "Durations of RPCs.", Histogram.ofRequests(), labels);
@@ -110,7 +122,7 @@ public final class GrpcMetrics {
             }
         }
 
-        /// Returns the start time to pass to [#handled], or 0 if duration histograms are disabled.
+        /// Returns the start time to pass to [#handled], or 0 if the method is not timed.
         public long now() {
             return handling == null ? 0 : System.nanoTime();
         }

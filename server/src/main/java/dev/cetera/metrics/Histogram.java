@@ -1,6 +1,7 @@
 package dev.cetera.metrics;
 
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.concurrent.atomic.DoubleAdder;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.DoubleStream;
@@ -70,7 +71,7 @@ public final class Histogram {
         long cumulative = 0;
         for (int i = 0; i < bounds.length; i++) {
             cumulative += buckets[i].sum();
-            bucket(out, name, labels, Registry.number(bounds[i]), cumulative);
+            bucket(out, name, labels, label(bounds[i]), cumulative);
         }
         cumulative += buckets[bounds.length].sum();
         bucket(out, name, labels, "+Inf", cumulative);
@@ -83,6 +84,13 @@ public final class Histogram {
                 .append(' ')
                 .append(cumulative)
                 .append('\n');
+    }
+
+    /// Formats a bound as Go does, with an exponent from a million on, because queries match the label as text.
+    private static String label(double bound) {
+        return bound < 1e6
+                ? Registry.number(bound)
+                : String.format(Locale.ROOT, "%.14e", bound).replaceFirst("\\.?0*e", "e");
     }
 
     private static void bucket(StringBuilder out, String name, String labels, String bound, long count) {

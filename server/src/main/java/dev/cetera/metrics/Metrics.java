@@ -18,6 +18,7 @@ public final class Metrics {
     public final ProbeMetrics probes = new ProbeMetrics(registry);
     public final RequestMetrics requests = new RequestMetrics(registry);
     public final ClusterMetrics cluster = new ClusterMetrics(registry);
+    public final FileMetrics files = new FileMetrics(registry);
     public final V2Metrics v2 = new V2Metrics(registry);
     public final GrpcMetrics grpc;
 
@@ -128,6 +129,9 @@ public final class Metrics {
         public final Gauge defragInFlight;
         public final Gauge walWriteBytes;
         public final Histogram backendCommit;
+        public final Histogram commitRebalance;
+        public final Histogram commitSpill;
+        public final Histogram commitWrite;
         public final Histogram backendDefrag;
         public final Histogram backendSnapshot;
         public final Histogram snapshotMarshal;
@@ -154,6 +158,9 @@ public final class Metrics {
                     "etcd_disk_backend_commit_duration_seconds",
                     "Durations of committing to the backend.",
                     Histogram.seconds(0.001, 14));
+            commitRebalance = commitPhase(registry, "rebalance", "Durations of merging nodes in a commit.");
+            commitSpill = commitPhase(registry, "spill", "Durations of laying out pages in a commit.");
+            commitWrite = commitPhase(registry, "write", "Durations of writing and syncing pages in a commit.");
             backendDefrag = registry.histogram(
                     "etcd_disk_backend_defrag_duration_seconds",
                     "Durations of defragmentations.",
@@ -178,6 +185,11 @@ public final class Metrics {
                     "etcd_snap_db_save_total_duration_seconds",
                     "Durations of saving a received backend.",
                     Histogram.seconds(0.1, 10));
+        }
+
+        private static Histogram commitPhase(Registry registry, String phase, String help) {
+            var name = "etcd_debugging_disk_backend_commit_" + phase + "_duration_seconds";
+            return registry.histogram(name, help, Histogram.seconds(0.001, 14));
         }
     }
 
@@ -251,7 +263,7 @@ public final class Metrics {
             indexCompactionPause = registry.histogram(
                     "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
                     "Pauses that compactions of the index made.",
-                    Histogram.milliseconds(0.5, 12));
+                    Histogram.milliseconds(0.5, 14));
         }
 
         private static Gauge debugging(Registry registry, String name, String help) {

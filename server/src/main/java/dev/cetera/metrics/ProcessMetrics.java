@@ -10,11 +10,14 @@ import java.util.List;
 /// Metrics of the process and the JVM. Values that only Linux provides are NaN elsewhere.
 final class ProcessMetrics {
     private static final Path STATUS = Path.of("/proc/self/status");
+    private static final Path LIMITS = Path.of("/proc/self/limits");
+    private static final Path NETSTAT = Path.of("/proc/self/net/netstat");
 
     private ProcessMetrics() {}
 
     static void register(Registry registry) {
         registerGoEquivalents(registry);
+        registry.registerScrapes();
         var runtime = ManagementFactory.getRuntimeMXBean();
         var heap = ManagementFactory.getMemoryMXBean();
         var threads = ManagementFactory.getThreadMXBean();
@@ -22,6 +25,16 @@ final class ProcessMetrics {
                 .set(runtime.getStartTime() / 1000.0);
         registry.gauge("process_resident_memory_bytes", "Resident memory.").follow(() -> memory("VmRSS"));
         registry.gauge("process_virtual_memory_bytes", "Virtual memory.").follow(() -> memory("VmSize"));
+        registry.gauge("process_virtual_memory_max_bytes", "Limit of virtual memory.")
+                .follow(() -> addressSpaceLimit(read(LIMITS)));
+        registry.counter(
+                "process_network_receive_bytes_total",
+                "Bytes received in the process's network namespace.",
+                () -> ipCounter("InOctets", read(NETSTAT)));
+        registry.counter(
+                "process_network_transmit_bytes_total",
+                "Bytes sent in the process's network namespace.",
+                () -> ipCounter("OutOctets", read(NETSTAT)));
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             registry.counter("process_cpu_seconds_total", "CPU time used.", () -> system.getProcessCpuTime() / 1e9);
             for (var name : new String[] {"process_open_fds", "os_fd_used"}) {
@@ -58,6 +71,9 @@ final class ProcessMetrics {
                 .set(1);
         registry.gauge("go_goroutines", "Platform threads.").follow(threads::getThreadCount);
         registry.gauge("go_threads", "Platform threads.").follow(threads::getThreadCount);
+        registry.gauge("go_sched_gomaxprocs_threads", "Processors that the JVM may use.")
+                .follow(Runtime.getRuntime()::availableProcessors);
+        registry.gauge("go_gc_gomemlimit_bytes", "Maximum size of the heap.").follow(Runtime.getRuntime()::maxMemory);
         for (var name : List.of("alloc_bytes", "heap_alloc_bytes", "heap_inuse_bytes")) {
             registry.gauge("go_memstats_" + name, "Heap in use.")
                     .follow(() -> memory.getHeapMemoryUsage().getUsed());
@@ -92,11 +108,37 @@ final class ProcessMetrics {
     }
 
     private static double memory(String name) {
+        return bytes(name, read(STATUS));
+    }
+
+    private static String read(Path file) {
         try {
-            return bytes(name, Files.readString(STATUS));
+            return Files.readString(file);
         } catch (IOException notLinux) {
-            return Double.NaN;
+            return "";
         }
+    }
+
+    /// Returns the soft limit from `/proc/self/limits`. No limit is 2^64, as in Go's client library.
+    static double addressSpaceLimit(String limits) {
+        return limits.lines()
+                .filter(line -> line.startsWith("Max address space"))
+                .map(line -> line.split(" +", -1)[3])
+                .mapToDouble(limit -> limit.equals("unlimited") ? 0x1p64 : Double.parseDouble(limit))
+                .findFirst()
+                .orElse(Double.NaN);
+    }
+
+    /// Returns an IP counter from `/proc/self/net/netstat`, which has a line of names and then a line of values.
+    static double ipCounter(String name, String netstat) {
+        var rows = netstat.lines()
+                .filter(line -> line.startsWith("IpExt:"))
+                .map(line -> List.of(line.split(" ", -1)))
+                .toList();
+        int column = rows.size() == 2 ? rows.getFirst().indexOf(name) : -1;
+        return column < 0 || column >= rows.getLast().size()
+                ? Double.NaN
+                : Double.parseDouble(rows.getLast().get(column));
     }
 
     /// Returns a size from `/proc/self/status`, in bytes. That file reports kilobytes and not pages, whose size

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
@@ -35,6 +36,31 @@ public final class Registry {
     private record Family(Type type, String help, List<Child> children) {}
 
     private final Map<String, Family> families = new TreeMap<>();
+    private final AtomicInteger scrapesInFlight = new AtomicInteger();
+    private final Counter scrapes = new Counter();
+    private final Counter failedScrapes = new Counter();
+
+    /// Exports the counts of [#scrape], under the names that Go's client library uses.
+    void registerScrapes() {
+        var requests = "promhttp_metric_handler_requests_";
+        gauge(requests + "in_flight", "Scrapes in flight.").follow(scrapesInFlight::get);
+        counter(requests + "total", "Scrapes, by HTTP status.", scrapes::value, "code", "200");
+        counter(requests + "total", "Scrapes, by HTTP status.", failedScrapes::value, "code", "500");
+    }
+
+    /// Returns [#text], and counts the call as a scrape.
+    public String scrape() {
+        var outcome = failedScrapes;
+        scrapesInFlight.incrementAndGet();
+        try {
+            var text = text();
+            outcome = scrapes;
+            return text;
+        } finally {
+            scrapesInFlight.decrementAndGet();
+            outcome.increment();
+        }
+    }
 
     /// Registers a counter.
     ///

@@ -1,6 +1,7 @@
 package dev.cetera.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.metrics.Metrics.Detail;
@@ -115,7 +116,8 @@ final class MetricsTest {
             if (GOS_OWN.contains(name)) {
                 continue;
             }
-            expected.add(line);
+            // Later releases add two buckets to this histogram.
+            expected.add(name.contains("index_compaction_pause") ? line.replace("x12", "x14") : line);
             var labels = String.join(",", shown.labels.getOrDefault(name, Set.of("-")));
             found.add(name + " " + shown.types.get(name) + " " + labels + " " + shown.buckets(name));
         }
@@ -158,8 +160,43 @@ final class MetricsTest {
     }
 
     @Test
-    void durationsOfRequestsAreExtra() {
-        assertThat(shown(new Metrics(Detail.BASIC)).types).doesNotContainKey("grpc_server_handling_seconds");
+    void readsTheAddressSpaceLimitAndTheNetworkCounters() {
+        var limits = "Max open files    1024    4096    files\nMax address space    %s    unlimited    bytes\n";
+        assertThat(ProcessMetrics.addressSpaceLimit(limits.replace("%s", "4096")))
+                .isEqualTo(4096);
+        assertThat(ProcessMetrics.addressSpaceLimit(limits.replace("%s", "unlimited")))
+                .isEqualTo(0x1p64);
+        var netstat = "TcpExt: A B\nTcpExt: 1 2\nIpExt: InOctets OutOctets\nIpExt: 30 40\n";
+        assertThat(ProcessMetrics.ipCounter("InOctets", netstat)).isEqualTo(30);
+        assertThat(ProcessMetrics.ipCounter("OutOctets", netstat)).isEqualTo(40);
+        assertThat(ProcessMetrics.ipCounter("InOctets", "")).isNaN();
+    }
+
+    @Test
+    void countsScrapesByOutcome() {
+        var registry = new Metrics(Detail.BASIC).registry();
+        var gauge = registry.gauge("broken", "Fails once.");
+        gauge.follow(() -> {
+            throw new IllegalStateException();
+        });
+        assertThatThrownBy(registry::scrape).isInstanceOf(IllegalStateException.class);
+        gauge.set(0);
+        var _ = registry.scrape();
+        var _ = registry.scrape();
+        assertThat(new Shown(registry.scrape()).values)
+                .containsEntry("promhttp_metric_handler_requests_in_flight", 1.0)
+                .containsEntry("promhttp_metric_handler_requests_total{code=\"200\"}", 2.0)
+                .containsEntry("promhttp_metric_handler_requests_total{code=\"500\"}", 1.0);
+    }
+
+    @Test
+    void methodsThatWaitByDesignAreTimedOnlyOnRequest() {
+        var timed = "grpc_server_handling_seconds_count{grpc_method=\"";
+        assertThat(shown(new Metrics(Detail.BASIC)).values.keySet())
+                .anyMatch(series -> series.startsWith(timed + "Put"))
+                .noneMatch(series -> series.startsWith(timed + "Compact"));
+        assertThat(shown(new Metrics(Detail.WITH_DURATIONS)).values.keySet())
+                .anyMatch(series -> series.startsWith(timed + "Compact"));
     }
 
     /// Those that the public dashboard for etcd draws.

@@ -3,6 +3,7 @@ package dev.cetera.schema;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.BucketWriter;
+import dev.cetera.bolt.CommitPhases;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.bolt.WriteTx;
 import dev.cetera.disk.CorruptionException;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,7 @@ public final class Backend implements Closeable {
     private volatile boolean defragmenting;
 
     private volatile boolean defragmentationStopped;
+    private volatile Consumer<CommitPhases> commitObserver = _ -> {};
 
     private Backend(Disk disk, Path path, BoltOptions options, Bolt bolt) throws IOException {
         this.disk = disk;
@@ -294,6 +297,7 @@ public final class Backend implements Closeable {
         tx.commit();
         annotation = result;
         annotated = false;
+        commitObserver.accept(bolt.lastCommit());
     }
 
     /// Changes the annotation in memory. The next commit or purge writes it.
@@ -606,6 +610,11 @@ public final class Backend implements Closeable {
         } finally {
             defragmentLock.unlock();
         }
+    }
+
+    /// Sets the observer of each commit and purge, for metrics. It runs on the committing thread. Thread-safe.
+    public void observeCommits(Consumer<CommitPhases> observer) {
+        commitObserver = observer;
     }
 
     /// Returns the number of open read transactions, for metrics. Thread-safe.

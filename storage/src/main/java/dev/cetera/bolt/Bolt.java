@@ -32,6 +32,7 @@ public final class Bolt implements Closeable {
     private volatile CommitVersion newest;
     private volatile boolean closed;
     private volatile long freeBytes;
+    private volatile CommitPhases lastCommit = new CommitPhases(0, 0, 0);
 
     // Guarded by the write lock
     private final Freelist freelist;
@@ -273,9 +274,11 @@ public final class Bolt implements Closeable {
             if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
                 moved = pageRelocator.move(tx, freelist);
             }
+            long spillStart = System.nanoTime();
             long root = layOutTrees(tx, spill);
             var nextMap = storesPageMap(spill) ? pageMap.next(spill, base.pages()) : pageMap.drop(spill);
             var meta = finishLayout(tx, spill, root, nextMap);
+            long writeStart = System.nanoTime();
             mapping = mappingFor(meta);
             spill.writeTo(out);
             progress = Progress.UNKNOWN;
@@ -285,6 +288,8 @@ public final class Bolt implements Closeable {
             spill.commit(meta.txid());
             pageMap = nextMap;
             moved.run();
+            long merging = spill.rebalanceNanos();
+            lastCommit = new CommitPhases(merging, writeStart - spillStart - merging, System.nanoTime() - writeStart);
             fileLength.committed(base.meta());
             publish(new CommitVersion(path, meta, mapping));
             progress = Progress.DONE;
@@ -296,6 +301,11 @@ public final class Bolt implements Closeable {
         } finally {
             rollBackUnlessDone(progress, spill, mapping);
         }
+    }
+
+    /// Returns the durations of the last successful commit.
+    public CommitPhases lastCommit() {
+        return lastCommit;
     }
 
     /// The stage that a commit has reached.

@@ -37,12 +37,22 @@ final class Spill {
     private @Nullable Run truncated;
 
     private long highWater;
+    private long rebalanceNanos;
     private double fill = Tree.DEFAULT_FILL;
 
     Spill(Freelist freelist, int pageSize, long highWater) {
         this.freelist = freelist;
         this.pageSize = pageSize;
         this.highWater = highWater;
+    }
+
+    /// Adds to the time that this commit has spent merging nodes.
+    void rebalanced(long nanos) {
+        rebalanceNanos += nanos;
+    }
+
+    long rebalanceNanos() {
+        return rebalanceNanos;
     }
 
     long highWater() {

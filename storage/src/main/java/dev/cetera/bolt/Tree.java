@@ -115,6 +115,7 @@ final class Tree {
 
     /// Merges underfilled nodes with their siblings, and returns the new root.
     private Node rebalanceRoot(Spill spill) throws CorruptionException {
+        long startNanos = System.nanoTime();
         var node = Node.load(root, origin);
         if (node instanceof BranchNode branch) {
             rebalance(branch, spill);
@@ -128,6 +129,7 @@ final class Tree {
             node = new LeafNode();
         }
         root = node;
+        spill.rebalanced(System.nanoTime() - startNanos);
         return node;
     }
 

@@ -1,0 +1,57 @@
+package dev.cetera.tls;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.config.Config;
+import dev.cetera.tls.TestAuthority.Wish;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class CertificateExpiryTest {
+    @Test
+    void followsAReplacementOnlyOnceItIsUsable(@TempDir Path directory) throws Exception {
+        var authority = new TestAuthority(directory, "ca");
+        var old = authority.sign("old", Wish.of("member").expired());
+        var renewed = authority.sign("new", Wish.of("member"));
+        var expiries = CertificateExpiry.of(List.of(old.side(authority.file())));
+        var expiry = Objects.requireNonNull(expiries.get(old.certificate().toString()));
+
+        Files.move(renewed.certificate(), old.certificate(), REPLACE_EXISTING);
+        assertThat(expiry.get()).isEqualTo(old.x509().getNotAfter().toInstant());
+        Files.move(renewed.key(), old.key(), REPLACE_EXISTING);
+        assertThat(expiry.get()).isEqualTo(renewed.x509().getNotAfter().toInstant());
+    }
+
+    @Test
+    void anExpiredCaEndsAChainButNotACaFile(@TempDir Path directory) throws Exception {
+        var retired = new TestAuthority(directory, "retired");
+        retired.renew(Duration.ofHours(1));
+        var authority = new TestAuthority(directory, "ca");
+        var signed = authority.sign("member", Wish.of("member"));
+        var bundle = Files.copy(authority.file(), directory.resolve("bundle.pem"));
+        for (var file : List.of(bundle, signed.certificate())) {
+            Files.write(file, Files.readAllBytes(retired.file()), StandardOpenOption.APPEND);
+        }
+
+        assertThat(CertificateExpiry.of(List.of(signed.side(bundle))))
+                .hasEntrySatisfying(
+                        bundle.toString(), end -> assertThat(end.get()).isAfter(Instant.now()))
+                .hasEntrySatisfying(
+                        signed.certificate().toString(),
+                        end -> assertThat(end.get()).isBefore(Instant.now()));
+    }
+
+    @Test
+    void omitsFilesThatAreNotInUse() {
+        var missing = new Config.Tls("missing.pem", "missing.key", "", "missing-ca.pem", "", false, false);
+        assertThat(CertificateExpiry.of(List.of(Config.Tls.NONE, missing))).isEmpty();
+    }
+}
