@@ -91,6 +91,22 @@ final class DocsTest {
         assertThat(links).isPositive();
     }
 
+    @Test
+    void everyAlertLinksToItsRemedy() throws IOException {
+        var rules = Files.readString(ROOT.resolve("packaging/helm/cetera/monitoring/alerts.yaml"));
+        var runbook = Pattern.compile("runbook_url: (docs/\\S+)");
+        var broken = new ArrayList<String>();
+        var alerts = List.of(rules.split("- alert: ", -1));
+        assertThat(alerts).hasSizeGreaterThan(1);
+        for (var alert : alerts.subList(1, alerts.size())) {
+            var link = runbook.matcher(alert);
+            if (!link.find() || !resolves(ROOT.resolve("README.md"), URI.create(link.group(1)))) {
+                broken.add(alert.lines().findFirst().orElseThrow());
+            }
+        }
+        assertThat(broken).isEmpty();
+    }
+
     private static boolean resolves(Path page, URI link) throws IOException {
         var target = link.getPath().isEmpty() ? page : page.resolveSibling(link.getPath());
         return Files.exists(target)

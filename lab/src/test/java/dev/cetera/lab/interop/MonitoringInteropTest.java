@@ -1,0 +1,304 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.DefragmentRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.cluster.AgeKeyFile;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Ports;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.prometheus.MemberMetrics;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// The metrics beside those of etcd 3.7, and the alerts and the dashboard in a real Prometheus.
+@Tag("interop")
+class MonitoringInteropTest {
+    private static final Path MONITORING = Program.repository().resolve("packaging/helm/cetera/monitoring");
+    private static final Path ALERTS = MONITORING.resolve("alerts.yaml");
+
+    /// The metrics that `docs/monitoring.md` lists as absent.
+    private static final Pattern ABSENT = Pattern.compile("etcd_debugging_server_watch_send_loop_|go_gc_gogc_percent"
+            + "|go_gc_duration_seconds\\{quantile|go_memstats_(buck_hash|frees|gc_sys|heap_objects|heap_released"
+            + "|last_gc|mallocs|mcache|mspan|next_gc|other_sys|stack)");
+
+    /// Alerts whose condition can hold for a moment on a busy test machine.
+    private static final Set<String> ON_LATENCY = Set.of(
+            "etcdGRPCRequestsSlow",
+            "etcdMemberCommunicationSlow",
+            "etcdHighFsyncDurations",
+            "etcdHighCommitDurations",
+            "CeteraDiskSlow");
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void exportsEverySeriesOfEtcdWithItsTypeLabelsAndBuckets() throws Exception {
+        var etcd = Program.etcd("3.7");
+        var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
+        var theirs = evidence.closing(
+                Cluster.of(Files.createDirectory(evidence.directory().resolve("etcd")), 3));
+        var ours = evidence.closing(Cluster.of(evidence.directory(), 3));
+        for (var cluster : List.of(theirs, ours)) {
+            cluster.start(Collections.nCopies(3, cluster == ours ? cetera : etcd));
+            load(cluster);
+            var member = cluster.member(0);
+            var connection = cluster.direct(member);
+            var _ = connection
+                    .lease(Cluster.PATIENCE)
+                    .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
+            var _ = connection
+                    .kv(Cluster.PATIENCE)
+                    .compact(CompactionRequest.newBuilder()
+                            .setRevision(5)
+                            .setPhysical(true)
+                            .build());
+            var _ = connection.maintenance(Cluster.PATIENCE).defragment(DefragmentRequest.getDefaultInstance());
+            assertThat(member.get("/readyz").statusCode()).isEqualTo(200);
+        }
+        Await.await(
+                "etcd has probed a peer",
+                Cluster.PATIENCE,
+                () -> shapes(theirs).stream()
+                        .anyMatch(shape -> shape.startsWith("etcd_network_peer_round_trip_time_seconds")));
+
+        var missing = shapes(theirs);
+        assertThat(missing).hasSizeGreaterThan(500);
+        missing.removeIf(ABSENT.asPredicate());
+        missing.removeAll(shapes(ours));
+        assertThat(missing).isEmpty();
+        assertThat(shapes(ours)).noneMatch(ABSENT.asPredicate());
+
+        var commit = "etcd_debugging_disk_backend_commit_";
+        var measured = MemberMetrics.parse(ours.member(0).get("/metrics").body(), commit, "process_", "cetera_disk_");
+        assertThat(measured.samples())
+                .filteredOn(sample -> !sample.name().endsWith("_bucket"))
+                .hasSizeGreaterThan(15)
+                .allMatch(sample -> sample.value() > 0);
+    }
+
+    /// Returns the type lines and the series of all members, without label values other than bucket bounds.
+    private static Set<String> shapes(Cluster cluster) throws Exception {
+        var shapes = new TreeSet<String>();
+        for (var member : cluster.members()) {
+            for (var line : member.get("/metrics").body().lines().toList()) {
+                if (line.startsWith("# TYPE ")) {
+                    shapes.add(line);
+                } else if (!line.startsWith("#")) {
+                    shapes.add(line.substring(0, line.lastIndexOf(' ')).replaceAll("(?<![{,]le)=\"[^\"]*\"", ""));
+                }
+            }
+        }
+        return shapes;
+    }
+
+    private static void load(Cluster cluster) {
+        for (var member : cluster.members()) {
+            for (int i = 0; i < 5; i++) {
+                put(cluster, member, "/app/" + i, 100);
+                var range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/app/" + i));
+                var _ = cluster.direct(member).kv(Cluster.PATIENCE).range(range.build());
+            }
+        }
+    }
+
+    private static void put(Cluster cluster, Member member, String key, int bytes) {
+        var request = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFrom(new byte[bytes]));
+        var _ = cluster.direct(member).kv(Cluster.PATIENCE).put(request.build());
+    }
+
+    @Test
+    void eachAlertFiresInOneCaseAndNotInAnother() throws Exception {
+        String cases;
+        try (var in = Objects.requireNonNull(getClass().getResourceAsStream("alerts-test.yaml"))) {
+            cases = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+        var alerts = groups("- alert: (\\w+)", Files.readString(ALERTS));
+        assertThat(groups("- alertname: (\\w+)\\s+eval_time: \\w+\\s+exp_alerts:\\s+- ", cases))
+                .isNotEmpty()
+                .isEqualTo(alerts);
+        assertThat(groups("alertname: (\\w+), eval_time: \\w+, exp_alerts: \\[]", cases))
+                .isEqualTo(alerts);
+
+        Files.copy(ALERTS, evidence.directory().resolve("alerts.yaml"));
+        var file = Files.writeString(evidence.directory().resolve("alerts-test.yaml"), cases);
+        var promtool = ReferencePrograms.path("promtool", "promtool").toString();
+        var process = new ProcessBuilder(promtool, "test", "rules", file.toString())
+                .redirectErrorStream(true)
+                .start();
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+    }
+
+    private static Set<String> groups(String pattern, String text) {
+        var found = new TreeSet<String>();
+        Pattern.compile(pattern).matcher(text).results().forEach(match -> found.add(match.group(1)));
+        return found;
+    }
+
+    @Test
+    void prometheusEvaluatesEveryRuleAndDashboardQuery() throws Exception {
+        var directory = evidence.directory();
+        var authority = new TestAuthority(directory, "ca");
+        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var limits = Files.writeString(directory.resolve("limits.yaml"), """
+                limits:
+                  - prefix: /limited/
+                    max-bytes: 1000
+                """);
+        var cluster = evidence.closing(Cluster.encrypted(tls, directory, 3, "--initial-cluster-release=latest"));
+        cluster.start(cluster.members().stream()
+                .map(member -> Program.underTest()
+                        .withFlags("--limits-file=" + limits, "--audit-log-path=" + member.log() + ".audit"))
+                .toList());
+        var prometheus = evidence.closing(new Prometheus(directory, configuration(cluster, tls, record(cluster, tls))));
+        awaitResult(prometheus, "count(count_over_time(up[1m]) > 1 and up == 1) == 4");
+        load(cluster);
+        awaitResult(prometheus, "count(increase(grpc_server_started_total{grpc_method='Put'}[1m]) > 0) == 3");
+        Await.await(
+                "every rule is evaluated",
+                Cluster.PATIENCE,
+                () -> prometheus.rules().stream()
+                        .allMatch(rule -> rule.get("health").getAsString().equals("ok")));
+
+        // No condition holds, so no alert is even pending.
+        var rules = prometheus.rules();
+        assertThat(rules).extracting(rule -> rule.get("name").getAsString()).containsAll(ON_LATENCY);
+        var expressions = new ArrayList<String>();
+        for (var rule : rules) {
+            var expression = rule.get("query").getAsString();
+            expressions.add(expression);
+            if (!ON_LATENCY.contains(rule.get("name").getAsString())) {
+                assertThat(prometheus.query(expression)).as(expression).isEmpty();
+            }
+        }
+
+        // Some series and panels need growth, a refusal or an alarm.
+        var member = cluster.member(0);
+        put(cluster, member, "/app/large", 1 << 20);
+        assertThatThrownBy(() -> put(cluster, member, "/limited/a", 2000)).hasMessageContaining("RESOURCE_EXHAUSTED");
+        var alarm = AlarmRequest.newBuilder()
+                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                .setMemberID(cluster.idOf(member, member));
+        for (var type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
+            var _ = cluster.direct(member)
+                    .maintenance(Cluster.PATIENCE)
+                    .alarm(alarm.setAlarm(type).build());
+        }
+        awaitResult(prometheus, "count(ALERTS{alertname=~'Cetera(NoSpace|Corrupt)Alarm'}) == 2");
+
+        var panels = dashboardQueries();
+        assertThat(panels).hasSizeGreaterThan(20);
+        expressions.addAll(panels);
+        var selectors = groups("(\\w+\\{[^}]*})", String.join("\n", expressions));
+        // etcd's rules aggregate over this label.
+        selectors.add("etcd_network_peer_sent_failures_total{To!=''}");
+        var absent = new ArrayList<String>();
+        for (var selector : selectors) {
+            if (prometheus.query(selector).isEmpty()) {
+                absent.add(selector);
+            }
+        }
+        assertThat(absent).isEmpty();
+        for (var query : panels) {
+            awaitResult(prometheus, query);
+        }
+    }
+
+    /// Starts a recorder with a spool, waits for its first snapshot, and returns the address of its metrics.
+    private String record(Cluster cluster, ClusterTls tls) throws Exception {
+        String address;
+        try (var free = Ports.hold()) {
+            address = "127.0.0.1:" + free.getLocalPort();
+        }
+        var directory = evidence.directory();
+        evidence.closing(BackupProcess.start(
+                        directory,
+                        cluster.members(),
+                        "--listen-metrics=" + address,
+                        "--encrypt-to="
+                                + AgeKeyFile.create(directory.resolve("key.txt"))
+                                        .recipient(),
+                        "--spool-dir=" + directory.resolve("spool"),
+                        "--cacert=" + tls.authority(),
+                        "--cert=" + tls.certificate(),
+                        "--key=" + tls.key()))
+                .awaitRestorable(1, 1);
+        return address;
+    }
+
+    private static String configuration(Cluster cluster, ClusterTls tls, String recorder) {
+        var members = cluster.members().stream()
+                .map(member -> "'127.0.0.1:" + member.clientEntrance() + "'")
+                .toList();
+        var etcdAlerts = ReferencePrograms.path("etcd-alerts", "etcd-alerts.json");
+        return """
+                global: {scrape_interval: 1s, evaluation_interval: 1s}
+                rule_files: ['%s', '%s']
+                scrape_configs:
+                  - job_name: etcd
+                    scheme: https
+                    tls_config: {ca_file: '%s', cert_file: '%s', key_file: '%s'}
+                    static_configs: [{targets: %s}]
+                  - job_name: backup
+                    static_configs: [{targets: ['%s']}]
+                """.formatted(ALERTS, etcdAlerts, tls.authority(), tls.certificate(), tls.key(), members, recorder);
+    }
+
+    /// Returns the queries of the panels, and the selectors of the variables, with all values selected.
+    private static List<String> dashboardQueries() throws Exception {
+        var text = Files.readString(MONITORING.resolve("dashboard.json"))
+                .replace("$__rate_interval", "1m")
+                .replaceAll("\\$(job|namespace)", ".*");
+        var dashboard = JsonParser.parseString(text).getAsJsonObject();
+        var queries = new ArrayList<String>();
+        for (var panel : dashboard.getAsJsonArray("panels")) {
+            if (panel.getAsJsonObject().has("targets")) {
+                panel.getAsJsonObject()
+                        .getAsJsonArray("targets")
+                        .forEach(target ->
+                                queries.add(target.getAsJsonObject().get("expr").getAsString()));
+            }
+        }
+        for (var variable : dashboard.getAsJsonObject("templating").getAsJsonArray("list")) {
+            var query = variable.getAsJsonObject().get("query").getAsString();
+            queries.addAll(groups("label_values\\((.*), \\w+\\)", query));
+        }
+        return queries;
+    }
+
+    private static void awaitResult(Prometheus prometheus, String query) {
+        Await.await(query, Cluster.PATIENCE, () -> !prometheus.query(query).isEmpty());
+    }
+}
