@@ -31,6 +31,7 @@ assemble_tree() {
   add_completions
   add_man_pages
   add_manual
+  cp -R "$root/packaging/helm/cetera/monitoring" "$tree/share"
   normalize "$tree"
 }
 

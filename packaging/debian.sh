@@ -28,6 +28,7 @@ build_deb() {
   install -D -m 644 -t "$deb/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
   install -D -m 644 -t "$deb/lib/systemd/system" "$files"/cetera{,-backup}.service
   install -D -m 644 -t "$deb/usr/share/cetera" "$files/replace-etcd.conf" "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
+  cp -R "$tree/share/monitoring" "$deb/usr/share/cetera"
   install -D -m 644 "$files/default" "$deb/etc/default/cetera"
   install -D -m 644 "$files/backup-default" "$deb/etc/default/cetera-backup"
   install -D -m 644 "$files/lintian-overrides" "$deb/usr/share/lintian/overrides/cetera"

@@ -17,10 +17,13 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Further flags, such as --auto-compaction-retention=1h.
+# Further flags, such as --auto-compaction-retention=1h, or --audit-log-path=- for an audit log on standard output.
 extraArgs: []
 # Further variables, as in a container. CETERA_JAVA_OPTS=-Xmx... sets the heap.
 extraEnv: []
+
+# Quotas and rate limits, such as [{prefix: /registry/events/, max-bytes: 200MiB}]. A change restarts no pod.
+limits: []
 
 # Each side has TLS if it names a secret with the keys tls.crt, tls.key and ca.crt, or lets cert-manager write one.
 tls:
@@ -103,6 +106,19 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
+
+# Cetera's alerts, for this release only. Needs serviceMonitor.enabled.
+prometheusRule:
+  enabled: false
+  labels: {}
+  # The URL of the directory that contains Cetera's docs directory. If empty, the links to remedies stay relative.
+  runbookBaseUrl: ""
+
+# Cetera's dashboard, in a ConfigMap for Grafana's sidecar. It shows any release, so enable it for one.
+grafanaDashboard:
+  enabled: false
+  labels:
+    grafana_dashboard: "1"
 
 podSecurityContext:
   runAsNonRoot: true

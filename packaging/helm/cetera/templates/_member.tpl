@@ -40,6 +40,7 @@ spec:
         - --initial-cluster=$(INITIAL_CLUSTER)
         - --initial-cluster-state=$(INITIAL_CLUSTER_STATE)
         - --initial-cluster-token={{ .Release.Namespace }}.{{ include "cetera.name" . }}
+        - --limits-file=/etc/cetera/limits/limits.yaml
         {{- if eq $client "https" }}
         - --cert-file=/etc/cetera/client/tls.crt
         - --key-file=/etc/cetera/client/tls.key
@@ -102,6 +103,7 @@ spec:
       volumeMounts:
         - {name: data, mountPath: /var/lib/etcd}
         - {name: tmp, mountPath: /tmp}
+        - {name: limits, mountPath: /etc/cetera/limits, readOnly: true}
         {{- range $side := list "client" "peer" }}
         {{- with include "cetera.tlsSecret" (list $ $side) }}
         - {name: {{ $side }}-tls, mountPath: /etc/cetera/{{ $side }}, readOnly: true}
@@ -110,6 +112,9 @@ spec:
   volumes:
     - name: tmp
       emptyDir: {}
+    - name: limits
+      configMap:
+        name: {{ include "cetera.name" . }}-limits
     {{- range $side := list "client" "peer" }}
     {{- with include "cetera.tlsSecret" (list $ $side) }}
     - name: {{ $side }}-tls

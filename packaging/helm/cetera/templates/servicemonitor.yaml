@@ -8,6 +8,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  # The recorder's service lacks this label, so its job is the service's name.
+  jobLabel: cetera.dev/job
   selector:
     matchLabels: {{- include "cetera.selector" . | nindent 6 }}
     matchExpressions:

@@ -14,6 +14,8 @@ metadata:
   name: {{ include "cetera.name" . }}-peers
   labels: {{- include "cetera.labels" . | nindent 4 }}
     app.kubernetes.io/component: peers
+    # etcd's alert rules select the jobs whose name contains "etcd".
+    cetera.dev/job: {{ include "cetera.name" . }}-etcd
 spec:
   clusterIP: None
   # Members have to find each other in order to become ready.

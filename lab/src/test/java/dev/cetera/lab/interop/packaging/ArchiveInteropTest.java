@@ -160,6 +160,8 @@ class ArchiveInteropTest {
                         "ASSEMBLY_EXCEPTION",
                         "_etcdutl",
                         "getting-started.md",
+                        "share/monitoring/alerts.yaml",
+                        "share/monitoring/dashboard.json",
                         "ceteractl.fish");
     }
 

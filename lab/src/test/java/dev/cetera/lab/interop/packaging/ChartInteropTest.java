@@ -141,6 +141,8 @@ class ChartInteropTest {
         new TestAuthority(evidence.directory(), "ca").sign("tls", Wish.of("member", "DNS:*." + domain));
         sandbox.run(
                 "cd /shared; install -D -t /srv/secret tls.key; install tls.pem /srv/secret/tls.crt; install ca.pem /srv/secret/ca.crt");
+        var limits = Yaml.at(render("limits", ""), "data").getAsJsonObject().get("limits.yaml");
+        sandbox.run("mkdir /srv/limits; echo \"$1\" >/srv/limits/limits.yaml", limits.getAsString());
         assertThat(Yaml.text(spec, "image"))
                 .isEqualTo(sandbox.run("jq -r '.[0].RepoTags[0]' /srv/layout/manifest.json"));
 
@@ -192,7 +194,11 @@ class ChartInteropTest {
     private static Job start(Container pod, JsonElement spec, JsonElement config, String name) throws Exception {
         for (var mount : Yaml.list(spec, "volumeMounts")) {
             var path = Yaml.text(mount, "mountPath");
-            var _ = Yaml.text(mount, "name").endsWith("-tls") ? pod.readOnly("/srv/secret", path) : pod.volume(path);
+            var _ = switch (Yaml.text(mount, "name")) {
+                case "client-tls", "peer-tls" -> pod.readOnly("/srv/secret", path);
+                case "limits" -> pod.readOnly("/srv/limits", path);
+                default -> pod.volume(path);
+            };
         }
         var variables = new HashMap<String, String>();
         for (var variable : Yaml.list(spec, "env")) {

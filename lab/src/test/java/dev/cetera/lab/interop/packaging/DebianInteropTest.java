@@ -50,7 +50,8 @@ class DebianInteropTest {
                 .isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera.service");
         assertThat(sandbox.run("stat -c '%U %a' /var/lib/cetera")).isEqualTo("cetera 700");
-        assertThat(sandbox.run("dpkg --listfiles cetera")).contains("/man1/cetera.1.gz", "/man1/ceteractl.1.gz");
+        assertThat(sandbox.run("dpkg --listfiles cetera"))
+                .contains("/man1/cetera.1.gz", "/man1/ceteractl.1.gz", "/usr/share/cetera/monitoring/alerts.yaml");
 
         var member = start(sandbox, "cetera");
         assertThat(sandbox.run("ceteractl put key value; ceteractl get key; ceteractl endpoint status"))

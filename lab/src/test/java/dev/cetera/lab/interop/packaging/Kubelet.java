@@ -285,6 +285,13 @@ final class Kubelet implements AutoCloseable {
                         Files.writeString(source.resolve(entry.getKey()), entry.getValue());
                     }
                 }
+                if (Yaml.has(volume, "configMap")) {
+                    var data = Yaml.at(read("configmaps/" + Yaml.text(volume, "configMap.name")), "data");
+                    for (var entry : data.getAsJsonObject().entrySet()) {
+                        Files.writeString(
+                                source.resolve(entry.getKey()), entry.getValue().getAsString());
+                    }
+                }
                 sources.put(Yaml.text(volume, "name"), source);
             }
             for (var mount : Yaml.list(container, "volumeMounts")) {

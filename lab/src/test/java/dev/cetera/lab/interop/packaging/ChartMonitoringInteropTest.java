@@ -1,0 +1,106 @@
+package dev.cetera.lab.interop.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.testkit.Evidence;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// What the Helm chart renders for alerts, the dashboard and limits.
+@Tag("interop")
+class ChartMonitoringInteropTest {
+    private static final Path CHART = Program.repository().resolve("packaging/helm/cetera");
+    private static final String RULES = "--set=serviceMonitor.enabled=true,prometheusRule.enabled=true";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Job helm(String... arguments) throws Exception {
+        var helm = ReferencePrograms.path("helm", "helm").toString();
+        var command = new ArrayList<>(List.of("env", "-i", "HOME=" + evidence.directory(), helm));
+        command.addAll(List.of("template", "db", CHART.toString(), "--namespace=prod"));
+        command.addAll(List.of(arguments));
+        return new Job(evidence.directory(), command);
+    }
+
+    private JsonElement render(String template, String setting) throws Exception {
+        return Yaml.parse(
+                helm("--show-only=templates/" + template + ".yaml", setting).result());
+    }
+
+    @Test
+    void rulesAndDashboardAreOffByDefault() throws Exception {
+        assertThat(helm().result()).doesNotContain("PrometheusRule", "grafana_dashboard");
+        var unscraped = helm("--set=prometheusRule.enabled=true");
+        assertThat(unscraped.exitCode()).isOne();
+        assertThat(unscraped.log()).contains("needs serviceMonitor.enabled");
+    }
+
+    @Test
+    void theRulesSelectOnlyTheJobsOfTheirRelease() throws Exception {
+        var spec =
+                Yaml.at(render("prometheusrule", RULES + ",prometheusRule.runbookBaseUrl=https://a.invalid/"), "spec");
+        var rules = Yaml.list(spec, "groups").stream().flatMap(group -> Yaml.list(group, "rules").stream());
+        var unscoped =
+                Pattern.compile("\\b(etcd|cetera)_\\w++(?!\\{namespace=\"prod\",job=~\"db-cetera-\\(etcd\\|backup)");
+        assertThat(rules).isNotEmpty().allSatisfy(rule -> {
+            assertThat(Yaml.text(rule, "expr")).doesNotContainPattern(unscoped);
+            assertThat(Yaml.text(rule, "annotations.runbook_url")).startsWith("https://a.invalid/docs/");
+        });
+        var file = Files.writeString(evidence.directory().resolve("rules.json"), spec.toString());
+        var promtool = ReferencePrograms.path("promtool", "promtool").toString();
+        assertThat(Job.run(evidence.directory(), promtool, "check", "rules", file.toString()))
+                .contains("SUCCESS");
+
+        var jobLabel = Yaml.text(render("servicemonitor", RULES), "spec.jobLabel");
+        assertThat(helm(RULES, "--set=backup.to=s3://backups/a").result())
+                .containsOnlyOnce(jobLabel + ": db-cetera-etcd\n")
+                .contains("kind: Service\nmetadata:\n  name: db-cetera-backup\n");
+    }
+
+    @Test
+    void theSidecarGetsTheDashboardUnchanged() throws Exception {
+        var map = render("dashboard", "--set=grafanaDashboard.enabled=true");
+        assertThat(Yaml.text(map, "metadata.labels.grafana_dashboard")).isEqualTo("1");
+        assertThat(Yaml.at(map, "data")
+                        .getAsJsonObject()
+                        .get("cetera.json")
+                        .getAsString()
+                        .strip())
+                .isEqualTo(Files.readString(CHART.resolve("monitoring/dashboard.json"))
+                        .strip());
+    }
+
+    @Test
+    void limitsReachTheMembersWithoutAChangeOfTheirPods() throws Exception {
+        var values = "--values=" + Files.writeString(evidence.directory().resolve("values.yaml"), """
+                limits:
+                  - {prefix: /registry/events/, max-bytes: 200MiB, max-keys: 10000000}
+                """);
+        var set = render("statefulset", values);
+        assertThat(set).isEqualTo(render("statefulset", "--set=replicaCount=3"));
+
+        var map = render("limits", values);
+        assertThat(Yaml.at(map, "data").getAsJsonObject().get("limits.yaml").getAsString())
+                .containsSubsequence("limits:\n", "max-bytes: 200MiB\n", "max-keys: 10000000\n", "/registry/events/");
+        var pod = Yaml.at(set, "spec.template.spec");
+        assertThat(Yaml.texts(pod, "containers.0.args")).contains("--limits-file=/etc/cetera/limits/limits.yaml");
+        assertThat(Yaml.list(pod, "containers.0.volumeMounts"))
+                .contains(Yaml.parse("{name: limits, mountPath: /etc/cetera/limits, readOnly: true}"));
+        assertThat(Yaml.list(pod, "volumes"))
+                .contains(Yaml.parse("{name: limits, configMap: {name: " + Yaml.text(map, "metadata.name") + "}}"));
+
+        var misspelled = helm("--set=limits[0].prefix=/a,limits[0].max-key=1");
+        assertThat(misspelled.exitCode()).isOne();
+        assertThat(misspelled.log()).contains("'max-key' not allowed");
+    }
+}
