@@ -60,13 +60,12 @@ public final class UsageQuery {
         if (!query.results.isEmpty()) {
             return Optional.of(query.report(members));
         }
-        var errors = query.failures.values().stream()
-                .filter(failure -> !failure.isUnimplemented())
-                .toList();
-        if (errors.isEmpty()) {
+        var errors = query.failures.values();
+        var denial = errors.stream().filter(RpcException::isDenied).findFirst();
+        if (denial.isEmpty() && (errors.isEmpty() || errors.stream().anyMatch(RpcException::isUnimplemented))) {
             return Optional.empty();
         }
-        throw errors.stream().filter(RpcException::isDenied).findFirst().orElse(errors.getFirst());
+        throw denial.orElseGet(() -> errors.iterator().next());
     }
 
     private void collect(Stream<String> urls) {

@@ -101,6 +101,7 @@ class ConsoleInteropTest {
         }
         maintain(cluster, client);
         watchWhileTheLeaderIsKilled(cluster, client);
+        showWhatOnlyCeteraReports(server.equals("cetera"));
         showMissingPermissionsAndAnOutage(cluster, reader);
         assertThat(browser.errors()).isEmpty();
     }
@@ -486,9 +487,19 @@ class ConsoleInteropTest {
         assertThat(valueOf(client, CONFIG).string()).isEqualTo("two members");
         browser.click("Cluster");
         browser.awaitText("main", "Degraded", "2 of 3", "Unreachable");
-        browser.awaitText("main", "Quorum and autopilot", "Tolerates 0 failures");
+    }
+
+    /// Expects that one member is down.
+    private static void showWhatOnlyCeteraReports(boolean isCetera) {
+        if (isCetera) {
+            browser.awaitText("main", "Quorum and autopilot", "Tolerates 0 failures");
+        }
         browser.click("Top");
-        browser.awaitText("main", "Load by prefix", "address 127.0.0.1", "Largest prefixes", "(unreachable)");
+        if (isCetera) {
+            browser.awaitText("main", "Load by prefix", "user root", "Largest prefixes", "/many/", "(unreachable)");
+        } else {
+            browser.awaitText("main", "No member reports its usage");
+        }
         browser.click("Cluster");
     }
 
