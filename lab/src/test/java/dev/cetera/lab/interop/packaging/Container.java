@@ -26,7 +26,7 @@ final class Container {
             done
             # A container engine adds these mount points.
             touch bundle/rootfs/etc/hosts
-            mkdir -p bundle/rootfs/etc/{cetera/{client,peer},kubernetes/pki/etcd}
+            mkdir -p bundle/rootfs/etc/{cetera/{client,peer,limits},kubernetes/pki/etcd}
             echo 127.0.0.1 localhost >hosts
             """;
     private static final String RUN = """
