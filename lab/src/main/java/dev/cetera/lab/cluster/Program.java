@@ -66,6 +66,11 @@ public record Program(String name, List<String> command, Map<String, String> env
         return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
+    /// As [#named], for a test: `cetera` is [#underTest()], which never starts a build.
+    public static Program underTest(String name) {
+        return name.equals("cetera") ? underTest() : named(name);
+    }
+
     /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
     /// [named][#named] by the system property `cetera.server`. The first call after a build creates the AOT caches,
     /// which takes a few seconds.

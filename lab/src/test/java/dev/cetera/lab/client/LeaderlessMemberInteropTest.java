@@ -60,7 +60,7 @@ class LeaderlessMemberInteropTest {
     @ParameterizedTest
     @MethodSource("programs")
     void callsAndStreamsUseTheOtherMembers(String name) throws Exception {
-        var program = name.equals("cetera") ? Program.underTest() : Program.named(name);
+        var program = Program.underTest(name);
         var cluster = evidence.closing(Cluster.behind(evidence.closing(network), evidence.directory(), 3, List.of()));
         cluster.start(List.of(program, program, program)).introduce(network);
         var leader = cluster.leader();

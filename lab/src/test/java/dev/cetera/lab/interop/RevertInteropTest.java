@@ -71,7 +71,7 @@ class RevertInteropTest {
     @ValueSource(strings = {"cetera", "etcd-3.7"})
     void aPrefixReturnsAndNothingElseIsTouched(String program) throws Exception {
         var member = evidence.closing(Member.in(evidence.directory(), "member"))
-                .start(Program.named(program), "--election-timeout=500", "--max-txn-ops=20");
+                .start(Program.underTest(program), "--election-timeout=500", "--max-txn-ops=20");
         var client = client(member);
         var kv = client.kv();
         long kept = client.lease().grant(Duration.ofMinutes(10)).id();

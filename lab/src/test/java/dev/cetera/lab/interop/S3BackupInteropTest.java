@@ -102,7 +102,7 @@ class S3BackupInteropTest {
     }
 
     private static Program program(String name) {
-        return Program.named(name).withFlags("--heartbeat-interval=20", "--election-timeout=200");
+        return Program.underTest(name).withFlags("--heartbeat-interval=20", "--election-timeout=200");
     }
 
     static List<String> servers() {
