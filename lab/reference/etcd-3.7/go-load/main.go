@@ -7,6 +7,7 @@
 //	connect N                 opens N more connections, one at a time, and reads a key on each
 //	put CLIENTS COUNT MILLIS  writes until COUNT requests are done or MILLIS have passed; 0 is no limit
 //	get CLIENTS COUNT MILLIS  the same with linearizable reads of one key
+//	steady RATE MILLIS        writes at a fixed rate per second, through one client that has all endpoints
 //	nodes N                   adds the objects of Kubernetes nodes until there are N
 //	kubernetes MILLIS         sends the traffic of these nodes
 //
@@ -36,6 +37,7 @@ type generator struct {
 	endpoints   []string
 	tls         transport.TLSInfo
 	connections []*clientv3.Client
+	balanced    *clientv3.Client
 	keys        keySpace
 	cluster     kubernetes
 }
@@ -73,6 +75,8 @@ func (g *generator) run(line string, results *recorder) error {
 	switch {
 	case name == "connect" && len(args) == 1:
 		return g.connect(args[0], results)
+	case name == "steady" && len(args) == 2 && args[0] > 0:
+		return g.steady(args[0], millis(args[1]), results)
 	case len(g.connections) == 0:
 		return fmt.Errorf("expected connect as the first command")
 	case name == "put" && len(args) == 3:
@@ -91,19 +95,32 @@ func millis(count int) time.Duration {
 	return time.Duration(count) * time.Millisecond
 }
 
-// connect gives each connection its own TLS configuration, so that no handshake resumes a session.
+// dial gives each client its own TLS configuration, so that no handshake resumes a session.
+func (g *generator) dial(endpoints ...string) (*clientv3.Client, error) {
+	config := clientv3.Config{Endpoints: endpoints, DialTimeout: dialTimeout, Logger: zap.NewNop()}
+	if !g.tls.Empty() {
+		var err error
+		if config.TLS, err = g.tls.ClientConfig(); err != nil {
+			return nil, err
+		}
+	}
+	return clientv3.New(config)
+}
+
+func (g *generator) steady(perSecond int, duration time.Duration, results *recorder) error {
+	if g.balanced == nil {
+		var err error
+		if g.balanced, err = g.dial(g.endpoints...); err != nil {
+			return err
+		}
+	}
+	return openLoop(g.balanced, perSecond, duration, results, g.keys.put)
+}
+
 func (g *generator) connect(count int, results *recorder) error {
 	for range count {
 		start := time.Now()
-		endpoint := g.endpoints[len(g.connections)%len(g.endpoints)]
-		config := clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: dialTimeout, Logger: zap.NewNop()}
-		if !g.tls.Empty() {
-			var err error
-			if config.TLS, err = g.tls.ClientConfig(); err != nil {
-				return err
-			}
-		}
-		client, err := clientv3.New(config)
+		client, err := g.dial(g.endpoints[len(g.connections)%len(g.endpoints)])
 		if err != nil {
 			return err
 		}

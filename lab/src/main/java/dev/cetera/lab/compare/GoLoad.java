@@ -45,24 +45,32 @@ final class GoLoad implements AutoCloseable {
     ///
     /// @throws IOException if a request failed, which also ends the process
     Outcome run(String name, long... arguments) throws IOException {
+        double before = Run.cpuSeconds(cluster);
+        start(name, arguments);
+        var outcome = await();
+        return new Outcome(outcome.operations, outcome.seconds, outcome.p99Millis, Run.cpuSeconds(cluster) - before);
+    }
+
+    /// Starts a command, during which members may be restarted.
+    void start(String name, long... arguments) throws IOException {
         var line = new StringBuilder(name);
         for (long argument : arguments) {
             line.append(' ').append(argument);
         }
-        double before = Run.cpuSeconds(cluster);
         var commands = process.outputWriter(StandardCharsets.UTF_8);
         commands.write(line + "\n");
         commands.flush();
+    }
+
+    /// Waits for the end of the started command. Its outcome has no CPU time.
+    Outcome await() throws IOException {
         var result = process.inputReader(StandardCharsets.UTF_8).readLine();
         if (result == null) {
-            throw new IOException("go-load failed at \"" + line + "\"; the reason is on standard error");
+            throw new IOException("go-load failed; the command and the reason are on standard error");
         }
         var fields = result.split(" ", -1);
         return new Outcome(
-                Long.parseLong(fields[0]),
-                Double.parseDouble(fields[1]),
-                Double.parseDouble(fields[2]),
-                Run.cpuSeconds(cluster) - before);
+                Long.parseLong(fields[0]), Double.parseDouble(fields[1]), Double.parseDouble(fields[2]), Double.NaN);
     }
 
     @Override

@@ -24,8 +24,8 @@ final class KeyValueSuite {
     static void coldAndWarm(Run run) throws IOException, InterruptedException {
         try (var load = new GoLoad(run.cluster())) {
             firstRequests(run, load);
-            load.run("put", CLIENTS, run.scaled(FIRST_PUTS), 0);
-            run.cost("memory with 100,000 keys, MB", run.residentMegabytes());
+            load.run("put", CLIENTS, run.scaled(3 * FIRST_PUTS), 0);
+            run.cost("memory after 200,000 puts on 100,000 keys, MB", run.residentMegabytes());
             long warmUp = (long) WARM_UP_MILLIS * run.cluster().members().size();
             var puts = warm(run, load, "put", CLIENTS, warmUp);
             run.capacity("warm puts per second", puts.perSecond());
@@ -44,6 +44,7 @@ final class KeyValueSuite {
         run.idle(1_000);
         run.cost("CPU to start, s", Run.cpuSeconds(run.cluster()));
         run.cost("memory when idle, MB", run.residentMegabytes());
+        run.cost("anonymous memory when idle, MB", run.unreclaimableMegabytes());
         var connections = load.run("connect", FIRST_CONNECTIONS);
         if (run.cluster().tls() != null) {
             run.cost("CPU for the first 65 connections, s", connections.cpuSeconds());

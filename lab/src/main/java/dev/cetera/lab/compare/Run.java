@@ -42,6 +42,15 @@ record Run(Program program, Cluster cluster, double scale, ObjDoubleConsumer<Fig
         return figures(cluster).residentBytes() / 1e6 / cluster.members().size();
     }
 
+    /// Returns the members' average of [ProcessFigures#unreclaimableBytes].
+    double unreclaimableMegabytes() throws IOException {
+        long bytes = 0;
+        for (var member : cluster.members()) {
+            bytes += ProcessFigures.unreclaimableBytes(member.pid());
+        }
+        return bytes / 1e6 / cluster.members().size();
+    }
+
     /// Returns the total CPU time of the members' current processes.
     static double cpuSeconds(Cluster cluster) throws IOException {
         return figures(cluster).cpuNanos() / 1e9;

@@ -5,6 +5,7 @@ import java.util.Locale;
 
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
+    STEADY("3 members", 3, Security.PLAINTEXT, SteadySuite::measure),
     ONE("1 member", 1, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
     THREE("3 members", 3, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
     ONE_TLS("1 member, TLS", 1, Security.MUTUAL_TLS, KeyValueSuite::cold),

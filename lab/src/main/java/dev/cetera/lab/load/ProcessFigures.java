@@ -40,7 +40,7 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
 
     /// Returns the memory that the kernel cannot reclaim without swap: anonymous and shared memory, and page
     /// tables. Unlike the resident set size, it excludes the pages of mapped files.
-    static long unreclaimableBytes(long pid) throws IOException {
+    public static long unreclaimableBytes(long pid) throws IOException {
         return Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")).stream()
                 .filter(line -> Stream.of("RssAnon:", "RssShmem:", "VmPTE:").anyMatch(line::startsWith))
                 .mapToLong(ProcessFigures::kibibytes)

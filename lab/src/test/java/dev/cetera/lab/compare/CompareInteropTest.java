@@ -20,11 +20,12 @@ class CompareInteropTest {
         var out = new StringWriter();
         int code = new CommandLine(new CompareCommand(new ServerOptions(_ -> Program.underTest())))
                 .setOut(new PrintWriter(out))
-                .execute("one", "nodes", "apiserver", "cli-tls", "--rounds=1", "--scale=0.01", "--dir=" + dir);
+                .execute(
+                        "steady", "one", "nodes", "apiserver", "cli-tls", "--rounds=1", "--scale=0.01", "--dir=" + dir);
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(15)
+                .hasSize(20)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
     }

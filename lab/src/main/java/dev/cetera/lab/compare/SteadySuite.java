@@ -1,0 +1,44 @@
+package dev.cetera.lab.compare;
+
+import java.io.IOException;
+
+/// Measures the load that most clusters have: none, and a rate far below saturation. Stateless.
+final class SteadySuite {
+    private static final int PUTS_PER_SECOND = 1_000;
+    private static final int SETTLE_MILLIS = 10_000;
+    private static final int MEASURE_MILLIS = 20_000;
+    private static final int WARM_UP_MILLIS = 60_000;
+
+    /// The time from one member's stop to the next one's.
+    private static final int RESTART_MILLIS = 12_000;
+
+    private SteadySuite() {}
+
+    static void measure(Run run) throws IOException, InterruptedException {
+        var members = run.cluster().members();
+        run.idle(SETTLE_MILLIS);
+        double before = Run.cpuSeconds(run.cluster());
+        run.idle(MEASURE_MILLIS);
+        double cores = (Run.cpuSeconds(run.cluster()) - before) * 1e3 / (double) run.scaled(MEASURE_MILLIS);
+        run.cost("idle, CPU per member, % of a core", 100 * cores / members.size());
+
+        try (var load = new GoLoad(run.cluster())) {
+            load.run("steady", PUTS_PER_SECOND, run.scaled(run.isEtcd() ? SETTLE_MILLIS : WARM_UP_MILLIS));
+            var puts = load.run("steady", PUTS_PER_SECOND, run.scaled(MEASURE_MILLIS));
+            run.cost("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
+            run.cost("1,000 puts a second, p99 in ms", puts.p99Millis());
+
+            long periodMillis = run.scaled(RESTART_MILLIS);
+            load.start("steady", PUTS_PER_SECOND, periodMillis * members.size());
+            for (var member : members) {
+                long startNanos = System.nanoTime();
+                member.terminate();
+                member.start(run.program());
+                Thread.sleep(Math.max(0, periodMillis - (System.nanoTime() - startNanos) / 1_000_000));
+            }
+            run.cost(
+                    "the same while members restart in turn, p99 in ms",
+                    load.await().p99Millis());
+        }
+    }
+}
