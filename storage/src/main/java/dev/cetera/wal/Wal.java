@@ -62,6 +62,8 @@ public final class Wal implements Closeable {
     /// The write offset in the last segment.
     private long position;
 
+    private TailZeroer zeroer;
+
     /// The index of the last entry, or of a later snapshot.
     private long lastIndex;
 
@@ -83,6 +85,7 @@ public final class Wal implements Closeable {
         this.hardState = from.hardState;
         this.lastIndex = from.lastIndex;
         this.position = from.position;
+        this.zeroer = new TailZeroer(options.segmentBytes(), position);
         this.frames = new FrameBuffer(from.crc);
         this.spare = new SpareSegment(disk, dir, options.segmentBytes());
     }
@@ -198,7 +201,7 @@ public final class Wal implements Closeable {
         return named;
     }
 
-    /// Makes all appended records durable with one write and one fdatasync. Does nothing if they already are.
+    /// Makes all appended records durable with one fdatasync. Does nothing if they already are.
     public void sync() throws IOException {
         requireUsable();
         if (!unsynced) {
@@ -206,6 +209,7 @@ public final class Wal implements Closeable {
         }
         try {
             flushIfOver(0);
+            zeroer.beforeSync(locked.getLast().file(), position);
             locked.getLast().file().sync();
             unsynced = false;
         } catch (IOException e) {
@@ -361,6 +365,7 @@ public final class Wal implements Closeable {
         var name = new SegmentName(full.name().sequence() + 1, lastIndex + 1);
         locked.addLast(new Segment(name, next.file()));
         position = 0;
+        zeroer = new TailZeroer(options.segmentBytes(), 0);
         frames.segmentHead(metadata, hardState);
         flushIfOver(0);
         next.file().sync();
