@@ -14,6 +14,11 @@ final class LogReceiver {
     /// A snapshot from the leader that has not been included in a write yet.
     private @Nullable Snapshot pendingSnapshot;
 
+    /// The term and index of the last acknowledgment.
+    private long acknowledgedTerm;
+
+    private long acknowledgedIndex;
+
     LogReceiver(long id, Log log, WriteTracker writeTracker, Outbox outbox) {
         this.id = id;
         this.log = log;
@@ -26,8 +31,11 @@ final class LogReceiver {
             acknowledge(append, log.committed());
         } else if (log.matches(append.prevIndex(), append.prevTerm())) {
             appendNewEntries(append.entries());
+            long committed = log.committed();
             log.commitTo(Math.min(append.commit(), append.lastIndex()));
-            acknowledge(append, append.lastIndex());
+            if (!append.entries().isEmpty() || log.committed() == committed || !isAcknowledged(append)) {
+                acknowledge(append, append.lastIndex());
+            }
         } else {
             long hint = log.lastWithTermAtMost(Math.min(append.prevIndex(), log.lastIndex()), append.prevTerm());
             outbox.send(new Message.AppendRejected(
@@ -35,7 +43,15 @@ final class LogReceiver {
         }
     }
 
+    /// Returns whether a response would repeat the last one. It is then omitted for an append that only advances the
+    /// commit index. If the earlier one was lost, the leader's next append advances nothing, and gets a response.
+    private boolean isAcknowledged(Message.Append append) {
+        return append.term() == acknowledgedTerm && append.lastIndex() <= acknowledgedIndex;
+    }
+
     private void acknowledge(Message received, long index) {
+        acknowledgedTerm = received.term();
+        acknowledgedIndex = index;
         outbox.acknowledge(new Message.AppendAccepted(received.from(), id, received.term(), index));
     }
 

@@ -164,6 +164,7 @@ final class FakeCluster {
                     observer.apply(member);
                     member.work();
                 }
+                busy |= !member.outstanding.isEmpty();
             }
             for (int waiting = inFlight.size(); waiting > 0; waiting--) {
                 deliver(0);
