@@ -141,6 +141,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// Whether `compactions` is non-empty, for other threads.
     private volatile boolean compacting;
+    private volatile boolean busy;
     /// The time since which the compaction queue has been non-empty. Valid only while it is non-empty.
     private long busySince;
 
@@ -199,7 +200,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
             }
         }
         if (commit) {
+            busy = false;
             if (backend.consistentIndex() != backend.committedIndex()) {
+                busy = true;
                 boolean _ = commit();
             } else {
                 shrink();
@@ -242,6 +245,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         try {
             if (store.maintain()) {
+                busy = true;
                 effects.committed();
             }
             indexFullAt = 0;
@@ -261,6 +265,11 @@ public final class Committer implements Loop.Work<Committer.Task> {
         LOG.error(backend.path() + " is out of disk space: it ends at index " + backend.committedIndex()
                 + ", and later entries up to index " + backend.consistentIndex()
                 + " are only in the WAL. Free disk space; a copy of this file lacks them");
+    }
+
+    /// Returns whether the last periodic commit found any work, so that the next may too. Thread-safe.
+    public boolean isBusy() {
+        return busy;
     }
 
     /// Returns whether the last commit or index flush found the disk full.
@@ -289,6 +298,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         try {
             if (backend.shrink()) {
+                busy = true;
                 long took = time.nanos() - startNanos;
                 nodeMetrics.backendCommitted(took);
                 nextShrinkNanos = startNanos + took + took * SHRINK_PAUSE_FACTOR;

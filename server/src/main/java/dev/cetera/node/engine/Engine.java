@@ -726,6 +726,13 @@ public final class Engine implements RaftReceiver {
         loops.bolt(new Committer.Task.Commit());
     }
 
+    /// Like [#commit], but does not wake an idle committer, whose background work then waits for [#commit].
+    public void commitIfBusy() {
+        if (committer.isBusy() || applier.appliedIndex() != machine.backend().committedIndex()) {
+            commit();
+        }
+    }
+
     /// Resumes a compaction after the pause between two steps.
     public void compactMore() {
         loops.bolt(new Committer.Task.Continue());

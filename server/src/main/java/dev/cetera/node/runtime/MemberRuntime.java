@@ -35,6 +35,9 @@ public final class MemberRuntime implements AutoCloseable {
     /// The backend commit interval, as in etcd.
     private static final long COMMIT_MILLIS = 100;
 
+    /// The number of commit intervals after which an idle committer looks for background work.
+    private static final long IDLE_COMMIT_INTERVALS = 5;
+
     /// The interval between checks for expired leases and requests, as in etcd.
     private static final long SWEEP_MILLIS = 500;
 
@@ -119,7 +122,9 @@ public final class MemberRuntime implements AutoCloseable {
         engine.loops().forEach(Loop::start);
         engine.tick();
         scheduler.every(new CoalescingTicker(engine::tick, engine.time(), config.tickMillis()), config.tickMillis());
-        scheduler.every(engine::commit, millis(config, MemberSetting.BACKEND_BATCH_INTERVAL, COMMIT_MILLIS));
+        long commitMillis = millis(config, MemberSetting.BACKEND_BATCH_INTERVAL, COMMIT_MILLIS);
+        scheduler.every(engine::commitIfBusy, commitMillis);
+        scheduler.every(engine::commit, IDLE_COMMIT_INTERVALS * commitMillis);
         scheduler.every(engine::sweep, SWEEP_MILLIS);
         scheduler.every(engine::purge, PURGE_MILLIS);
         scheduler.every(membershipCheck::round, MembershipCheck.ROUND_MILLIS);

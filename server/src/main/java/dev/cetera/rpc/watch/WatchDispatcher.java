@@ -273,7 +273,9 @@ public final class WatchDispatcher {
 
     /// Returns how long the driving thread may sleep if no work arrives. Zero or negative if a tick is due.
     long restNanos() {
-        return nextTickNanos - time.nanos();
+        long now = time.nanos();
+        // Without calls, a tick has only the leader to check.
+        return calls.isEmpty() ? Math.max(nextTickNanos - now, nextLeaderCheckNanos - now) : nextTickNanos - now;
     }
 
     /// Ends every call with "server stopped".
