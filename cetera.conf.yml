@@ -226,7 +226,7 @@ warning-apply-duration: 100000000
 # warning-unary-request-duration: 300000000
 # Enable profiling without debug logging.
 enable-pprof: false
-# basic, or extensive to add gRPC latency histograms.
+# basic, or extensive for latency histograms of all gRPC methods.
 metrics: basic
 # Additional URLs that serve only /metrics, /health, /livez and /readyz.
 listen-metrics-urls: ""

@@ -72,7 +72,7 @@ final class MonitoringFlags {
                         MemberSetting.METRICS,
                         "basic",
                         SERVED,
-                        "Level of detail of the metrics: 'basic', or 'extensive' to add RPC latency histograms."),
+                        "Level of detail of the metrics: 'basic', or 'extensive' for latency histograms of all RPCs."),
                 flag(
                         MemberSetting.LISTEN_METRICS_URLS,
                         "",

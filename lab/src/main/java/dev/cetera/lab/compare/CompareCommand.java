@@ -30,8 +30,9 @@ import picocli.CommandLine.Spec;
         name = "compare",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = "Measures startup, cold and warm requests, TLS, Kubernetes and the command line, with load from"
-                + " etcd's Go client. Prints medians and ranges as a Markdown table.",
+        description =
+                "Measures a steady load, startup, cold and warm requests, TLS, Kubernetes and the command line, with load from"
+                        + " etcd's Go client. Prints medians and ranges as a Markdown table.",
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
     @Spec
