@@ -31,6 +31,7 @@ public final class TestServer implements AutoCloseable {
     public final Services services;
     private final EventLoops eventLoops = EventLoops.best();
     private final ManagedChannel channel;
+    private final OpenCalls openCalls = new OpenCalls();
 
     public TestServer() throws BindFailure {
         this(ConnectionTimeouts.DEFAULT);
@@ -87,7 +88,10 @@ public final class TestServer implements AutoCloseable {
                 times);
         services = new Services(node, limits, metrics, others);
         port.serve(services, OpsRoutes.client(node, metrics, _ -> {}));
-        channel = NettyChannelBuilder.forAddress(address()).usePlaintext().build();
+        channel = NettyChannelBuilder.forAddress(address())
+                .usePlaintext()
+                .intercept(openCalls)
+                .build();
     }
 
     public InetSocketAddress address() {
@@ -114,6 +118,7 @@ public final class TestServer implements AutoCloseable {
 
     @Override
     public void close() {
+        openCalls.cancelAll();
         channel.shutdownNow();
         port.close();
         eventLoops.close();
