@@ -3,6 +3,7 @@ package dev.cetera.schema;
 import dev.cetera.bolt.Cursor;
 import dev.cetera.disk.CorruptionException;
 import java.io.IOException;
+import java.util.Arrays;
 
 /// Verifies all records and rows of a [Snapshot] against the checksums in its [Annotation], in one sequential scan. It
 /// also detects missing records. A file without checksums passes. Confined to one thread at a time.
@@ -11,6 +12,7 @@ public final class RecordCheck {
     private final Cursor cursor;
     private RecordSums found = RecordSums.EMPTY;
     private long lastRevision;
+    private byte[] lastKey = {};
     private long bytes;
 
     public RecordCheck(Snapshot file) throws IOException {
@@ -29,12 +31,14 @@ public final class RecordCheck {
     public void scanTo(long total) throws IOException {
         while (bytes < total && cursor.next()) {
             var key = cursor.key();
-            if (!Revision.isKey(key)) {
+            // The sums can miss a flip in the highest bits of a revision, which changes the order.
+            if (!Revision.isKey(key) || Arrays.compareUnsigned(lastKey, key) >= 0) {
                 throw file.corrupt("invalid revision in bucket key after revision " + lastRevision);
             }
             cursor.checkBranchKeys();
             var record = cursor.value();
             found = found.plus(key, record);
+            lastKey = key;
             lastRevision = Revision.mainOf(key);
             bytes += key.length + record.length;
         }
