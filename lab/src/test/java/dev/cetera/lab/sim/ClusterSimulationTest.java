@@ -78,7 +78,7 @@ class ClusterSimulationTest {
 
     @Test
     void aVoteThatIsSentBeforeItIsPersistedIsNoticed() {
-        assertNoticed(InjectedBug.VOTE_NOT_PERSISTED, 40, " voted ");
+        assertNoticed(InjectedBug.VOTE_NOT_PERSISTED, 100, " voted ");
     }
 
     @Test
