@@ -49,13 +49,14 @@ class MonitoringInteropTest {
             + "|go_gc_duration_seconds\\{quantile|go_memstats_(buck_hash|frees|gc_sys|heap_objects|heap_released"
             + "|last_gc|mallocs|mcache|mspan|next_gc|other_sys|stack)");
 
-    /// Alerts whose condition can hold for a moment on a busy test machine.
-    private static final Set<String> ON_LATENCY = Set.of(
+    /// Alerts whose condition depends on the test machine: on how busy it is, or on how full its disk is.
+    private static final Set<String> ON_MACHINE = Set.of(
             "etcdGRPCRequestsSlow",
             "etcdMemberCommunicationSlow",
             "etcdHighFsyncDurations",
             "etcdHighCommitDurations",
-            "CeteraDiskSlow");
+            "CeteraDiskSlow",
+            "CeteraDiskAlmostFull");
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -194,12 +195,12 @@ class MonitoringInteropTest {
 
         // No condition holds, so no alert is even pending.
         var rules = prometheus.rules();
-        assertThat(rules).extracting(rule -> rule.get("name").getAsString()).containsAll(ON_LATENCY);
+        assertThat(rules).extracting(rule -> rule.get("name").getAsString()).containsAll(ON_MACHINE);
         var expressions = new ArrayList<String>();
         for (var rule : rules) {
             var expression = rule.get("query").getAsString();
             expressions.add(expression);
-            if (!ON_LATENCY.contains(rule.get("name").getAsString())) {
+            if (!ON_MACHINE.contains(rule.get("name").getAsString())) {
                 assertThat(prometheus.query(expression)).as(expression).isEmpty();
             }
         }
