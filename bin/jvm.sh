@@ -223,6 +223,8 @@ add_cache() {
   [ -e "$2" ] || return 0
   # No word of a cache that the JVM itself turns down, because of CETERA_JAVA_OPTS for instance.
   jvm+=("-XX:AOTCache=$2" -Xlog:aot*=off,cds*=off)
+  # Maps the cache at its own address. Relocation takes time, and turns tens of MiB into private, unreclaimable memory.
+  jvm+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
   # Bytes that have turned on the disk would be code that runs, or a member that crashes at each start: it looks at their
   # checksums first, which takes it a tenth of a second, and goes on without a cache. A command would need half as long again.
   [ "$1" != launcher ] || jvm+=(-XX:+VerifySharedSpaces)
