@@ -7,4 +7,10 @@ public interface BatchScope {
     /// Defers an action to the end of the current batch; it may run earlier if the batch takes long. Must be called
     /// on the thread that this scope represents.
     void atItsEnd(Runnable what);
+
+    /// Returns whether the thread is between two batches. A deferred action that runs then is not nested in other work,
+    /// and the thread holds no lock. Must be called on the thread that this scope represents.
+    default boolean isBetweenBatches() {
+        return false;
+    }
 }

@@ -20,6 +20,9 @@ public final class BatchingThread extends Thread implements BatchScope {
     @GuardedBy("putOff")
     private long firstDeferredNanos;
 
+    /// Confined to this thread.
+    private boolean betweenBatches;
+
     /// Creates a thread that is not yet started.
     ///
     /// @param work the thread's body, which receives this thread; its last batch ends when it returns
@@ -51,9 +54,21 @@ public final class BatchingThread extends Thread implements BatchScope {
         endLateRound();
     }
 
-    /// Ends the current batch and runs the deferred actions. Called from this thread's body.
+    @Override
+    public boolean isBetweenBatches() {
+        return betweenBatches;
+    }
+
+    /// Ends the current batch and runs the deferred actions, and those that they defer. Called from this thread's body.
     public void endRound() {
-        drainDeferred(0).forEach(Runnable::run);
+        betweenBatches = true;
+        try {
+            for (var actions = drainDeferred(0); !actions.isEmpty(); actions = drainDeferred(0)) {
+                actions.forEach(Runnable::run);
+            }
+        } finally {
+            betweenBatches = false;
+        }
     }
 
     /// Runs the deferred actions if the oldest is overdue. Other threads call this periodically, because one item

@@ -30,9 +30,14 @@ public final class Parker {
     /// Wakes the consumer, if it is parked, after work was added. In a [BatchScope] the wake-up is deferred to the
     /// end of the caller's batch, which may add more work for the same consumer.
     public void endSoon() {
+        endSoon(end);
+    }
+
+    /// Like [#endSoon()], but defers another action, which must either do the consumer's work or call [#end].
+    void endSoon(Runnable deferred) {
         if (parkedThread != null) {
             if (Thread.currentThread() instanceof BatchScope batchScope) {
-                batchScope.atItsEnd(end);
+                batchScope.atItsEnd(deferred);
             } else {
                 end();
             }

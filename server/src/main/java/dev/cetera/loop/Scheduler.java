@@ -5,7 +5,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// The thread that runs a member's ticks and other timed tasks. Thread-safe.
+/// The thread that runs a member's ticks and other timed tasks. Each task is one batch of a [BatchScope]. Thread-safe.
 public final class Scheduler {
     private final ScheduledThreadPoolExecutor executor;
     private final Consumer<Throwable> fatal;
@@ -16,8 +16,7 @@ public final class Scheduler {
     /// @param fatal receives any exception that a task throws
     public Scheduler(Consumer<Throwable> fatal) {
         this.fatal = fatal;
-        executor = new ScheduledThreadPoolExecutor(
-                1, Thread.ofPlatform().name("clock-", 0).daemon(true).factory());
+        executor = new ScheduledThreadPoolExecutor(1, body -> new BatchingThread("clock-0", _ -> body.run()));
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
@@ -42,6 +41,7 @@ public final class Scheduler {
         return () -> {
             try {
                 task.run();
+                ((BatchingThread) Thread.currentThread()).endRound();
             } catch (RuntimeException | Error bug) {
                 fatal.accept(bug);
             }

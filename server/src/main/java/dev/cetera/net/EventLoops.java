@@ -285,6 +285,11 @@ public final class EventLoops implements AutoCloseable {
                 loop.execute(what); // tasks run after the current pass over the connections
             }
         }
+
+        @Override
+        public boolean isBetweenBatches() {
+            return loop != null && !loop.isShuttingDown(); // a deferred action then runs as a task of its own
+        }
     }
 
     @Override

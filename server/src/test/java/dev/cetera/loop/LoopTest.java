@@ -1,5 +1,7 @@
 package dev.cetera.loop;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Semaphore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class LoopTest {
-    private final AtomicReference<Throwable> broken = new AtomicReference<>();
+    private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
     private final List<Loop<?>> started = new ArrayList<>();
 
     private <T> Loop<T> loop(String name, Loop.Work<T> work) {
@@ -176,5 +178,113 @@ class LoopTest {
         loop.offer("this");
         assertThat(told).succeedsWithin(30, TimeUnit.SECONDS);
         loop.stop();
+    }
+
+    /// Starts a non-blocking loop and waits until its thread is parked.
+    private Loop<Integer> nonBlocking(Loop.Work<Integer> work) throws Exception {
+        var own = new CompletableFuture<Thread>();
+        var loop = Loop.<Integer>nonBlocking("consumer", broken::set);
+        loop.does(batch -> {
+            if (!own.complete(Thread.currentThread())) {
+                work.on(batch);
+            }
+        });
+        loop.offer(0);
+        loop.start();
+        started.add(loop);
+        var thread = own.get(30, TimeUnit.SECONDS);
+        while (thread.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+        return loop;
+    }
+
+    @Test
+    void aProducerProcessesASmallBatchOfANonBlockingLoopAfterItsOwn() throws Exception {
+        var ran = new CompletableFuture<String>();
+        var producing = new AtomicInteger();
+        var consumer =
+                nonBlocking(batch -> ran.complete(Thread.currentThread().getName() + batch + producing));
+        loop("producer", (List<Integer> _) -> {
+                    producing.set(1);
+                    consumer.offer(1);
+                    producing.set(0);
+                })
+                .offer(0);
+        assertThat(ran.get(30, TimeUnit.SECONDS)).isEqualTo("producer[1]0");
+    }
+
+    @Test
+    void anOverdueWakeUpDoesNotRunTheHandlerInsideTheProducersBatch() throws Exception {
+        var ran = new CompletableFuture<String>();
+        var consumer = nonBlocking(_ -> ran.complete(Thread.currentThread().getName()));
+        loop("producer", (List<Integer> _) -> {
+                    consumer.offer(1);
+                    Thread.sleep(5);
+                    consumer.offer(2);
+                    ran.get(30, TimeUnit.SECONDS);
+                })
+                .offer(0);
+        assertThat(ran.get(30, TimeUnit.SECONDS)).isEqualTo("consumer");
+    }
+
+    @Test
+    void aFailureOnTheProducersThreadStopsOnlyTheLoopThatFailed() throws Exception {
+        var failure = new IllegalStateException("broken");
+        var batches = new AtomicInteger();
+        var consumer = nonBlocking(_ -> {
+            batches.incrementAndGet();
+            throw failure;
+        });
+        var produced = new Semaphore(0);
+        var producer = loop("producer", (List<Integer> _) -> {
+            consumer.offer(1);
+            produced.release();
+        });
+        for (int i = 0; i < 3; i++) {
+            producer.offer(i);
+            produced.acquire();
+        }
+        assertThat(batches).hasValue(1);
+        assertThat(broken).hasValue(failure);
+        broken.set(null);
+    }
+
+    @Test
+    void stopWaitsForABatchOnAProducersThread() throws Exception {
+        var entered = new CountDownLatch(1);
+        var finished = new AtomicInteger();
+        var consumer = nonBlocking(_ -> {
+            entered.countDown();
+            Thread.sleep(200);
+            finished.incrementAndGet();
+        });
+        loop("producer", (List<Integer> _) -> consumer.offer(1)).offer(0);
+        entered.await();
+        consumer.stop();
+        assertThat(finished).hasValue(1);
+    }
+
+    @Test
+    void batchesOfANonBlockingLoopNeverOverlapAndNoneIsLost() throws Exception {
+        int each = 20_000;
+        var inside = new AtomicInteger();
+        var all = new CountDownLatch(3 * each);
+        var consumer = nonBlocking(batch -> {
+            assertThat(inside.incrementAndGet()).isEqualTo(1);
+            batch.forEach(_ -> all.countDown());
+            inside.decrementAndGet();
+        });
+        for (int i = 0; i < 3; i++) {
+            var self = new AtomicReference<Loop<Integer>>();
+            self.set(loop("producer", (List<Integer> batch) -> {
+                consumer.offer(1);
+                if (batch.getFirst() < each) {
+                    self.get().offer(batch.getFirst() + 1);
+                }
+            }));
+            self.get().offer(1);
+        }
+        assertThat(all.await(30, TimeUnit.SECONDS)).isTrue();
     }
 }

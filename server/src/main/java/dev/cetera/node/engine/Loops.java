@@ -19,7 +19,7 @@ final class Loops {
     ///
     /// @param fatal receives any exception that a loop throws
     Loops(Consumer<Throwable> fatal) {
-        raft = new Loop<>("raft", fatal);
+        raft = Loop.nonBlocking("raft", fatal);
         wal = new Loop<>("wal", fatal);
         apply = new Loop<>("apply", fatal);
         bolt = new Loop<>("bolt", fatal);
