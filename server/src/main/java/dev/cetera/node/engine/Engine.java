@@ -88,8 +88,8 @@ public final class Engine implements RaftReceiver {
     /// 5,000, it corresponds to about a third of a second of applying, so a brief CPU shortage rejects nothing.
     private static final long MAX_APPLY_GAP = 50_000;
 
-    /// The largest recommended backend quota.
-    private static final long RECOMMENDED_QUOTA_BYTES = 8L << 30;
+    /// The largest recommended backend quota: about the largest store that was measured. etcd's is 8 GiB.
+    private static final long RECOMMENDED_QUOTA_BYTES = 32L << 30;
 
     private static final Log LOG = Log.of("etcdserver");
 

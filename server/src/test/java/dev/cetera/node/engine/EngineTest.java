@@ -180,12 +180,12 @@ class EngineTest {
     void anUnusualQuotaIsSaidAtTheStart() throws Exception {
         try (var log = new LogLines("etcdserver")) {
             SteppedEngine.started(disk, Settings.DEFAULTS.withQuotaBytes(-1)).close();
-            SteppedEngine.started(new FakeDisk(2), Settings.DEFAULTS.withQuotaBytes(9L << 30))
+            SteppedEngine.started(new FakeDisk(2), Settings.DEFAULTS.withQuotaBytes(33L << 30))
                     .close();
             assertThat(log.lines)
                     .contains(
                             "disabling backend quota",
-                            "backend quota 9663676416 exceeds maximum recommended quota 8589934592");
+                            "backend quota 35433480192 exceeds maximum recommended quota 34359738368");
         }
     }
 
