@@ -2,12 +2,23 @@
 # Installs missing tools with the machine's package managers. Sourced by the scripts that need it.
 # Progress goes to standard error, because standard output belongs to the program that is about to start.
 
-# Installs Debian packages. False without apt, without root, or if apt does not offer all of them.
-apt_install() {
+# Updates apt's package lists, for packages $@. False without apt, without root, or if the user forbids it.
+apt_update() {
   command -v apt-get >/dev/null && [ "$(id -u)" = 0 ] || return 1
-  apt-get update -q </dev/null >/dev/null 2>&1 || return 1
-  apt-get install --simulate "$@" </dev/null >/dev/null 2>&1 || return 1
-  echo "installing with apt: $*" >&2
+  if [ "${CETERA_APT:-}" = never ]; then
+    echo "CETERA_APT=never forbids using apt for: $*" >&2
+    return 1
+  fi
+  echo "updating apt's package lists to look for: $* (CETERA_APT=never forbids this)" >&2
+  apt-get update -q </dev/null >/dev/null 2>&1
+}
+
+# Installs Debian packages. False if `apt_update` is, or if apt does not offer all of them.
+apt_install() {
+  local plan
+  apt_update "$@" || return 1
+  plan=$(apt-get install --simulate --no-install-recommends "$@" </dev/null 2>/dev/null) || return 1
+  echo "about to install with apt:$(awk '$1 == "Inst" { printf " %s", $2 }' <<<"$plan")" >&2
   DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@" </dev/null >/dev/null
 }
 

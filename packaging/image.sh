@@ -49,7 +49,7 @@ download_base_packages() {
   set -- "${base_packages[@]}" "${libraries[@]}"
   mkdir "$work/debs" && cd "$work/debs" || exit
   # Package lists that are missing or stale name files that the mirror does not have.
-  apt-get download -q "$@" >/dev/null 2>&1 || { quietly apt-get update -q && quietly apt-get download -q "$@"; }
+  apt-get download -q "$@" >/dev/null 2>&1 || { apt_update "$@" || true; quietly apt-get download -q "$@"; }
 }
 
 write_base_layer() {

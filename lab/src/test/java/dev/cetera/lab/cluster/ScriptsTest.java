@@ -138,6 +138,31 @@ class ScriptsTest {
         assertThat(root.resolve("cache/jdk-99")).doesNotExist();
     }
 
+    private static final String FAKE_APT = """
+            . bin/install.sh
+            id() { echo 0; }
+            apt-get() {
+              echo "$1 ${2:-}" >>calls
+              [ "${2:-}" != --simulate ] || printf 'Inst libtool (1)\\nInst tool (2)\\nConf tool (2)\\n'
+            }
+            """;
+
+    @Test
+    void aptNamesEveryPackageBeforeItInstalls() throws Exception {
+        assertThat(run(FAKE_APT + "apt_install tool"))
+                .contains("CETERA_APT=never forbids this", "about to install with apt: libtool tool\n")
+                .endsWith("exit 0");
+        assertThat(root.resolve("calls")).content().endsWith("install -y\n");
+    }
+
+    @Test
+    void aptCanBeForbidden() throws Exception {
+        assertThat(run(FAKE_APT + "CETERA_APT=never install_missing no-such-tool"))
+                .contains("sudo apt-get install no-such-tool")
+                .endsWith("exit 1");
+        assertThat(root.resolve("calls")).doesNotExist();
+    }
+
     private boolean isUpToDate(String folder) throws IOException, InterruptedException {
         return run(folder, "up_to_date launcher").equals("exit 0");
     }
