@@ -412,7 +412,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds sources, Javadoc and the licence text to the artifacts (docs/java-client.md). -->
+      <!-- Adds sources, Javadoc, the licence text and NOTICE to the artifacts (docs/java-client.md). -->
       <id>release</id>
       <build>
         <plugins>
@@ -433,6 +433,7 @@
                       <directory>${maven.multiModuleProjectDirectory}</directory>
                       <includes>
                         <include>LICENSE</include>
+                        <include>NOTICE</include>
                       </includes>
                     </resource>
                   </resources>

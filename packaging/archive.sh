@@ -16,7 +16,7 @@ assemble_tree() {
     install -m 755 "$root/packaging/launcher" "$tree/bin/$program"
   done
   install -m 644 "$root/bin/jvm.sh" "$root/packaging/installed.sh" "$tree/lib"
-  install -m 644 "$root/LICENSE" "$root/cetera.conf.yml" "$tree"
+  install -m 644 "$root"/{LICENSE,NOTICE,cetera.conf.yml} "$tree"
   step "repacking the jars"
   add_jars launcher
   add_jars ctl
@@ -176,7 +176,7 @@ add_man_pages() {
 
 add_manual() {
   mkdir -p "$tree/share/doc/cetera"
-  cp -R "$root"/{README.md,CONTRIBUTING.md,docs} "$tree/share/doc/cetera"
+  cp -R "$work/sources"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,docs} "$tree/share/doc/cetera"
 }
 
 build_archive() {

@@ -32,7 +32,7 @@ build_deb() {
   install -D -m 644 "$files/default" "$deb/etc/default/cetera"
   install -D -m 644 "$files/backup-default" "$deb/etc/default/cetera-backup"
   install -D -m 644 "$files/lintian-overrides" "$deb/usr/share/lintian/overrides/cetera"
-  cp -R "$files/copyright" "$tree/licenses" "$tree"/share/doc/cetera/* "$doc"
+  cp -R "$files/copyright" "$tree"/{NOTICE,licenses} "$tree"/share/doc/cetera/* "$doc"
   printf 'cetera (%s) unstable; urgency=medium\n\n  * Cetera %s.\n\n -- %s  %s\n' "$deb_version" "$version" "$maintainer" \
     "$(date --rfc-email --date="@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
 

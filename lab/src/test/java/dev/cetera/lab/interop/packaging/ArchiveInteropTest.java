@@ -166,6 +166,16 @@ class ArchiveInteropTest {
     }
 
     @Test
+    void theNoticeListsTheGroupOfEveryLibrary() throws Exception {
+        var groups = sandbox.run("""
+                jq -r '.components[] | select(.type == "library" and .group != "dev.cetera") | .group' "$1/sbom.cdx.json"
+                """, HOME);
+        assertThat(groups.lines()).hasSizeGreaterThan(50);
+        assertThat(sandbox.run("cat \"$1/NOTICE\"", HOME).split("[\\s(),:]+", -1))
+                .containsAll(groups.lines().toList());
+    }
+
+    @Test
     void nothingInItDependsOnTheBuildMachine() throws Exception {
         assertThat(sandbox.run(
                         "grep -rlF -e \"$2/\" -e \"$3\" \"$1\" || [ $? = 1 ]; find \"$1\" -name cacerts -o -xtype l",

@@ -51,7 +51,8 @@ class DebianInteropTest {
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera.service");
         assertThat(sandbox.run("stat -c '%U %a' /var/lib/cetera")).isEqualTo("cetera 700");
         assertThat(sandbox.run("dpkg --listfiles cetera"))
-                .contains("/man1/cetera.1.gz", "/man1/ceteractl.1.gz", "/usr/share/cetera/monitoring/alerts.yaml");
+                .contains("/man1/cetera.1.gz", "/man1/ceteractl.1.gz", "/usr/share/cetera/monitoring/alerts.yaml")
+                .contains("/usr/share/doc/cetera/NOTICE");
 
         var member = start(sandbox, "cetera");
         assertThat(sandbox.run("ceteractl put key value; ceteractl get key; ceteractl endpoint status"))
@@ -121,6 +122,19 @@ class DebianInteropTest {
         start(sandbox, "etcd");
         assertThat(sandbox.run("etcdctl get second")).isEqualTo("second\ncetera");
         assertThat(sandbox.run("ls /var/lib/etcd")).isEqualTo("configured");
+    }
+
+    @Test
+    void anUpgradeEndsAlthoughTheRestartWaitsForAQuorum() throws Exception {
+        var sandbox = installed();
+        assertThat(sandbox.run("""
+                mkdir -p /run/systemd/system
+                rm -f /usr/sbin/policy-rc.d
+                printf '#!/bin/sh\\n[ "$1" != try-restart ] || exec sleep 3600\\n' >/usr/local/sbin/systemctl
+                chmod +x /usr/local/sbin/systemctl
+                PATH=/usr/local/sbin:$PATH timeout 300 dpkg --no-triggers --install "$1" 2>&1
+                """, Packages.inSandbox(".deb"))).contains("cetera.service is not ready");
+        assertThat(sandbox.run("dpkg --status cetera")).contains("Status: install ok installed");
     }
 
     private Sandbox installed() throws Exception {
