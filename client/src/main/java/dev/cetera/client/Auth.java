@@ -96,7 +96,8 @@ public final class Auth {
         return CallInvoker.await(async().status());
     }
 
-    /// Creates a user who can authenticate only with the common name of a client certificate.
+    /// Creates a user who can authenticate only with the common name of a client certificate. Go etcd 3.3
+    /// ignores that option, and gives the user an empty password.
     public DoneResponse addUserWithoutPassword(String name) {
         return CallInvoker.await(async().addUserWithoutPassword(name));
     }

@@ -306,7 +306,8 @@ public final class CeteraCluster implements AutoCloseable {
         login = builder -> builder.login(user, password);
     }
 
-    /// Closes the clients, kills the members and deletes their files. Idempotent.
+    /// Closes the clients, kills the members and deletes their files. Idempotent. The threads that gRPC shares
+    /// between clients end about two seconds later.
     @Override
     public void close() {
         try {

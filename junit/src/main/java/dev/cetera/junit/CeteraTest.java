@@ -40,7 +40,8 @@ public @interface CeteraTest {
     /// Additional flags for every member, each of the form `--name=value`.
     String[] flags() default {};
 
-    /// Whether all tests of the annotated class use one cluster, and therefore see each other's keys and faults.
+    /// Whether all tests of the annotated class use one cluster, and therefore see each other's keys and faults. That
+    /// includes its nested classes and all invocations of a `@ParameterizedClass`.
     boolean shared() default false;
 
     /// Whether the members are child processes even where they could run in this JVM.

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A [StreamCall] with all its attempts. Thread-safe; its lock serializes sending and cancellation.
 final class TransportStream<Q, A> implements StreamCall<Q, A> {
+    /// The requests that are kept until the first response, to be replayed if the stream has to move before then.
     private static final int MAX_REPLAYED = 1024;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
