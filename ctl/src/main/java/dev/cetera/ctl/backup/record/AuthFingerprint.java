@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// Polls a number that changes with a cluster's users, roles and auth status, of which watches report nothing.
 ///
 /// The number is derived from `AuthStatus`. Where that call is missing or unsafe, it is a digest of all users and
-/// roles,
-/// which misses changes of passwords and of the status. Confined to one thread.
+/// roles, which misses changes of passwords and of the status. Go etcd 3.3 and 3.4 lack the call. Later releases serve
+/// it by a raft entry on which members before 3.4.31 crash, so it is unsafe below cluster version 3.5. Confined to one
+/// thread.
 final class AuthFingerprint {
     static final long UNKNOWN = -1;
 

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Watch responses are requested unfragmented, because etcd takes quadratic time to fragment one with many events, such
 /// as the delete of a large prefix. After a response that was too large for the heap, the next connection requests
-/// fragments.
+/// fragments, and the lag can then reach minutes on etcd.
 public final class Recorder {
     private static final Duration POLL = Duration.ofMillis(Follower.COMMIT_INTERVAL_MILLIS / 4);
 
