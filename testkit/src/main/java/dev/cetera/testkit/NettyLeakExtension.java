@@ -16,6 +16,13 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /// Classes tagged `interop` are checked only for the client's shaded Netty. Their members are other processes, and
 /// gRPC's own client never releases the responses that such a test leaves unread on purpose.
 ///
+/// These are not counted either:
+///
+/// - Buffers in other processes, and those of a Netty in another class loader, as in `cetera-junit`.
+/// - Unpooled heap buffers, buffers made without an allocator, and Netty's own static buffers.
+/// - Resources other than buffers, such as sockets.
+/// - A buffer that is held too long, but released when its connection closes.
+///
 /// Thread-safe. No class starts during a check.
 public final class NettyLeakExtension implements BeforeAllCallback {
     /// The configuration parameter for the seconds that event loops get to finish closing their channels.
