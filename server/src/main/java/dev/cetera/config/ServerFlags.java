@@ -53,7 +53,7 @@ final class ServerFlags {
             "proxy",
             "These flags run an HTTP proxy for the v2 API in place of a member.\n",
             "renamed",
-            "These names were used up to etcd 3.6. Setting a flag under both of its names is an error.\n",
+            "These names were used up to etcd 3.6. If both names are set, the old one applies unless it has the default value.\n",
             "unsafe",
             "These flags can break the guarantees of the consensus protocol.\n");
 
@@ -179,7 +179,7 @@ final class ServerFlags {
                         MemberSetting.SNAPSHOT_COUNT,
                         "100000",
                         SERVED,
-                        "Number of applied entries between two snapshots."),
+                        "Number of applied entries between two snapshots; the default is 10000 from release 3.6."),
                 flag(
                         MemberSetting.HEARTBEAT_INTERVAL,
                         "100",
@@ -194,7 +194,7 @@ final class ServerFlags {
                         MemberSetting.PRE_VOTE,
                         "false",
                         SERVED,
-                        "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader (from etcd 3.4)."),
+                        "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader; on by default from release 3.5."),
                 flag(
                         MemberSetting.INITIAL_ELECTION_TICK_ADVANCE,
                         "true",
@@ -216,7 +216,7 @@ final class ServerFlags {
                         SERVED,
                         "Maximum number of snapshot files to retain; 0 retains all."),
                 flag(MemberSetting.MAX_WALS, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
-                flag(MemberSetting.CORS, "", SERVED, "Comma-separated origins allowed by CORS; * allows any."),
+                flag(MemberSetting.CORS, "", SERVED, "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4."),
                 flag(
                         MemberSetting.HOST_WHITELIST,
                         "*",
@@ -288,7 +288,7 @@ final class ServerFlags {
                         MemberSetting.INITIAL_CLUSTER_RELEASE,
                         "3.3",
                         SETTING,
-                        "etcd release of a new cluster. Ignored when the member has data or joins a cluster.",
+                        "etcd release of a new cluster, ignored when the member has data or joins a cluster",
                         "3.3",
                         "3.4",
                         "3.5",

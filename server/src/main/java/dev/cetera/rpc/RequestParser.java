@@ -46,8 +46,8 @@ public final class RequestParser {
         return parse(read(in, limit), parser);
     }
 
-    /// Parses one message. Its bytes fields alias the array instead of copying it. Unknown fields are dropped, as
-    /// in etcd, and must not reach the raft log: protobuf-java treats a known field with the wrong wire type as
+    /// Parses one message. Its bytes fields alias the array instead of copying it. Unknown fields are dropped,
+    /// because they must not reach the raft log: protobuf-java treats a known field with the wrong wire type as
     /// unknown, and it would produce an entry that no member can parse.
     ///
     /// @param bytes the encoded message, which must not be modified afterward

@@ -1,5 +1,5 @@
 /// The key index: a log-structured merge tree with one entry for each revision of each key. It is derived from the
-/// backend and can be rebuilt from it. `docs/design/key-index.md` gives the reasons and the file format.
+/// backend and can be rebuilt from it. `docs/design/key-index.md` gives the reasons.
 ///
 /// Start at [KeyIndex]. The applier adds entries to a `MemTable`. [IndexMaintenance] writes full memtables to immutable
 /// files (`Run`) and merges them. Readers use an [IndexSnapshot], which combines both kinds of `Layer`.

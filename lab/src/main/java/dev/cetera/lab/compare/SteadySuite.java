@@ -6,6 +6,7 @@ import java.io.IOException;
 final class SteadySuite {
     private static final int PUTS_PER_SECOND = 1_000;
     private static final int SETTLE_MILLIS = 10_000;
+    private static final int IDLE_MILLIS = 10_000;
     private static final int MEASURE_MILLIS = 20_000;
     private static final int WARM_UP_MILLIS = 60_000;
 
@@ -16,17 +17,14 @@ final class SteadySuite {
 
     static void measure(Run run) throws IOException, InterruptedException {
         var members = run.cluster().members();
-        run.idle(SETTLE_MILLIS);
-        double before = Run.cpuSeconds(run.cluster());
-        run.idle(MEASURE_MILLIS);
-        double cores = (Run.cpuSeconds(run.cluster()) - before) * 1e3 / (double) run.scaled(MEASURE_MILLIS);
-        run.cost("idle, CPU per member, % of a core", 100 * cores / members.size());
+        run.cost("idle after the start, CPU per member, % of a core", idlePercent(run));
 
         try (var load = new GoLoad(run.cluster())) {
             load.run("steady", PUTS_PER_SECOND, run.scaled(run.isEtcd() ? SETTLE_MILLIS : WARM_UP_MILLIS));
             var puts = load.run("steady", PUTS_PER_SECOND, run.scaled(MEASURE_MILLIS));
             run.cost("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
             run.cost("1,000 puts a second, p99 in ms", puts.p99Millis());
+            run.cost("idle after that load, CPU per member, % of a core", idlePercent(run));
 
             long periodMillis = run.scaled(RESTART_MILLIS);
             load.start("steady", PUTS_PER_SECOND, periodMillis * members.size());
@@ -40,5 +38,13 @@ final class SteadySuite {
                     "the same while members restart in turn, p99 in ms",
                     load.await().p99Millis());
         }
+    }
+
+    private static double idlePercent(Run run) throws IOException, InterruptedException {
+        run.idle(SETTLE_MILLIS);
+        double before = Run.cpuSeconds(run.cluster());
+        run.idle(IDLE_MILLIS);
+        double cores = (Run.cpuSeconds(run.cluster()) - before) * 1e3 / (double) run.scaled(IDLE_MILLIS);
+        return 100 * cores / run.cluster().members().size();
     }
 }

@@ -26,7 +26,7 @@ public final class MutationsCommand implements Callable<Integer> {
     @Option(
             names = "--only",
             description = "Run only the mutations in this area (historic, raft, log, bolt, store, index, lease, auth,"
-                    + " watch, node) or whose name contains this text.",
+                    + " watch, node, autopilot) or whose name contains this text.",
             paramLabel = "NAME")
     private @Nullable String only;
 

@@ -25,7 +25,7 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(20)
+                .hasSize(21)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
     }

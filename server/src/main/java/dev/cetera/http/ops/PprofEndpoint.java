@@ -1,5 +1,7 @@
 package dev.cetera.http.ops;
 
+import java.util.regex.Pattern;
+import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import dev.cetera.http.HttpRouter.Handler;
 import dev.cetera.http.Request;
@@ -21,6 +23,8 @@ import jdk.jfr.Recording;
 /// Serves `/debug/pprof/` with the JVM's equivalents of Go's profiles. Each profile is produced on its own thread,
 /// because it may take a long time. Thread-safe.
 final class PprofEndpoint implements Handler {
+    private static final Pattern PASSWORD_FLAG = Pattern.compile("(?is)(-[^=]*password)(=.*)?");
+    private static final String HIDDEN = "[hidden]";
     static final String ROOT = "/debug/pprof/";
     private static final long DEFAULT_SECONDS = 30;
     private static final long MAX_SECONDS = 300;
@@ -63,13 +67,29 @@ final class PprofEndpoint implements Handler {
         }
     }
 
-    /// Returns the program and its arguments.
+    /// Returns the program and its arguments, without passwords: the debug endpoints need no authentication.
     static List<String> commandLine() {
         var process = ProcessHandle.current().info();
-        var words = new java.util.ArrayList<String>();
+        var words = new ArrayList<String>();
         process.command().ifPresent(words::add);
         process.arguments().ifPresent(arguments -> words.addAll(List.of(arguments)));
-        return words;
+        return withoutPasswords(words);
+    }
+
+    static List<String> withoutPasswords(List<String> words) {
+        var shown = new ArrayList<String>();
+        boolean isPassword = false;
+        for (var word : words) {
+            var flag = PASSWORD_FLAG.matcher(word);
+            boolean isFlag = flag.matches();
+            if (isPassword) {
+                shown.add(HIDDEN);
+            } else {
+                shown.add(isFlag && flag.group(2) != null ? flag.group(1) + "=" + HIDDEN : word);
+            }
+            isPassword = !isPassword && isFlag && flag.group(2) == null;
+        }
+        return shown;
     }
 
     private static String parameter(Request request, String name, String fallback) {

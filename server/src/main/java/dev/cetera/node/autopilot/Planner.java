@@ -60,7 +60,7 @@ final class Planner {
                                         voter + " is " + voter.health().name().toLowerCase(Locale.ROOT))
                                 .collect(Collectors.joining(", "))
                         + ". Start them with their data. If that is lost, start one surviving member once with"
-                        + " --force-new-cluster; 'ceteractl doctor --data-dir' chooses it";
+                        + " --force-new-cluster; 'ceteractl cluster doctor --data-dir' chooses it";
         waits.add(reason);
         cluster.candidates().forEach(candidate -> respond(candidate, reason));
     }

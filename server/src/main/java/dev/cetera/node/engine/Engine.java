@@ -75,7 +75,7 @@ import org.jspecify.annotations.Nullable;
 /// ([dev.cetera.node.runtime.MemberRuntime]) or steps them in an order of its choice (the simulator). Time-driven work
 /// runs only through [#tick] and the other periodic methods.
 ///
-/// Thread-safe: proposals, reads and messages may come from any thread; each loop runs on one.
+/// Thread-safe: proposals, reads and messages may come from any thread; each loop runs on one at a time.
 public final class Engine implements RaftReceiver {
     /// The limit on a leader's uncommitted entries. Bounds the memory of a partitioned leader until it steps down.
     private static final long MAX_UNCOMMITTED_BYTES = HeapPlan.CURRENT.bytes(Budget.UNCOMMITTED_ENTRIES);

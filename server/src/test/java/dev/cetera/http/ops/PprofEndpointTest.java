@@ -1,5 +1,6 @@
 package dev.cetera.http.ops;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -26,6 +27,13 @@ final class PprofEndpointTest {
         assertThat(get("", "").body().toStringUtf8())
                 .contains("href=\"profile?seconds=30\"")
                 .contains("href=\"heap?debug=1\"");
+    }
+
+    @Test
+    void theCommandLineHidesPasswords() {
+        var words = List.of("--join-password=a=b", "-discovery-password", "-password", "--name", "password");
+        assertThat(PprofEndpoint.withoutPasswords(words))
+                .containsExactly("--join-password=[hidden]", "-discovery-password", "[hidden]", "--name", "password");
     }
 
     @Test

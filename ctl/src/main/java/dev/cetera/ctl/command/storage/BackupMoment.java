@@ -28,7 +28,8 @@ record BackupMoment(long revision, @Nullable Instant time, long chain) {
         }
         session.needs(
                 flags.isGiven("to-revision") != flags.isGiven("to-time"),
-                "backup " + session.line().command().name() + " requires either --to-revision or --to-time");
+                "backup " + session.line().command().name() + " requires either --to-revision or --to-time"
+                        + (flags.accepts("to-latest") ? ", or --to-latest" : ""));
         session.needs(flags.isGiven("to-time") || flags.number("to-revision") > 0, "--to-revision must be positive");
         return new BackupMoment(flags.number("to-revision"), time(session, "to-time"), flags.number("chain"));
     }
