@@ -24,7 +24,12 @@ final class NetworkFlags {
                         "4294967295",
                         SETTING,
                         "Maximum number of concurrent streams on one client connection."),
-                flag("socket-reuse-address", BOOL, "false", SETTING, "Has no effect: listeners always have SO_REUSEADDR."),
+                flag(
+                        "socket-reuse-address",
+                        BOOL,
+                        "false",
+                        SETTING,
+                        "Has no effect: listeners always have SO_REUSEADDR."),
                 flag(MemberSetting.SOCKET_REUSE_PORT, "false", SETTING, "Set SO_REUSEPORT on listeners."),
                 flag(MemberSetting.RAFT_READ_TIMEOUT, "5s", SETTING, "Read timeout of peer connections; at least 5s."),
                 flag(

@@ -216,7 +216,11 @@ final class ServerFlags {
                         SERVED,
                         "Maximum number of snapshot files to retain; 0 retains all."),
                 flag(MemberSetting.MAX_WALS, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
-                flag(MemberSetting.CORS, "", SERVED, "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4."),
+                flag(
+                        MemberSetting.CORS,
+                        "",
+                        SERVED,
+                        "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4."),
                 flag(
                         MemberSetting.HOST_WHITELIST,
                         "*",

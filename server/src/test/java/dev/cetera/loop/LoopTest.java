@@ -1,7 +1,5 @@
 package dev.cetera.loop;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.Semaphore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -9,10 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -203,8 +203,7 @@ class LoopTest {
     void aProducerProcessesASmallBatchOfANonBlockingLoopAfterItsOwn() throws Exception {
         var ran = new CompletableFuture<String>();
         var producing = new AtomicInteger();
-        var consumer =
-                nonBlocking(batch -> ran.complete(Thread.currentThread().getName() + batch + producing));
+        var consumer = nonBlocking(batch -> ran.complete(Thread.currentThread().getName() + batch + producing));
         loop("producer", (List<Integer> _) -> {
                     producing.set(1);
                     consumer.offer(1);

@@ -1,7 +1,5 @@
 package dev.cetera.http.ops;
 
-import java.util.regex.Pattern;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import dev.cetera.http.HttpRouter.Handler;
 import dev.cetera.http.Request;
@@ -11,10 +9,12 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.text.ParseException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import jdk.jfr.Configuration;

@@ -1,12 +1,12 @@
 package dev.cetera.http.ops;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
