@@ -59,13 +59,16 @@ record SimLimits(
         // Clients receive nothing while a member scans history that matches none of their watches. With small pages
         // they would time out.
         var pageKeys = page > 20 && pageBytes > 500 ? random.nextInt(30) : WatchLimits.DEFAULTS.pageKeys();
+        // With the smaller limit, a burst of writes has to wait for a backend commit.
+        var pendingBytes = random.nextInt(4) == 0 ? 2_000 + random.nextInt(40_000) : LogLimits.DEFAULTS.pendingBytes();
         return new SimLimits(
                 random.nextBoolean() ? 10 + random.nextInt(60) : 100_000,
                 LogLimits.DEFAULTS
                         .withCatchUpEntries(random.nextInt(30))
                         .withSnapshotBytes(random.nextInt(3) == 0 ? 2_000 + random.nextInt(10_000) : 64 << 20)
                         .withAppendBytes(random.nextBoolean() ? 1 << 20 : 1 + random.nextInt(1_000))
-                        .withUnwrittenBytes(random.nextBoolean() ? 64 << 20 : 5_000 + random.nextInt(50_000)),
+                        .withUnwrittenBytes(random.nextBoolean() ? 64 << 20 : 5_000 + random.nextInt(50_000))
+                        .withPendingBytes(pendingBytes),
                 random.nextBoolean(),
                 1 << random.nextInt(8),
                 new WatchLimits(

@@ -95,6 +95,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// Requests a backend commit before the next commit interval, because many changes are pending.
         void commitSoon();
 
+        /// Reports that changes which are now on disk no longer use memory.
+        void memoryReleased();
+
         void snapshot(Snapshot snapshot);
 
         /// Requests a backend image for a snapshot that is to be sent to a peer.
@@ -275,6 +278,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
         if (releaseMemory) {
             machine.store().tidy();
+            effects.memoryReleased();
         }
     }
 

@@ -154,6 +154,11 @@ final class ApplyEffects implements Applier.Effects {
     }
 
     @Override
+    public void memoryReleased() {
+        loops.raft(new RaftLoop.Input.Flushed());
+    }
+
+    @Override
     public void snapshot(Snapshot snapshot) {
         loops.bolt(new Committer.Task.Save(snapshot));
     }

@@ -273,6 +273,7 @@ public final class Engine implements RaftReceiver {
                 new RaftEffects(
                         loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, nodeMetrics),
                 inboundFilter,
+                this::backendIsBehind,
                 reads,
                 new LogRetention(environment.logLimits(), pendingSnapshots, time),
                 ids,
@@ -503,8 +504,9 @@ public final class Engine implements RaftReceiver {
         return raft.firstIndex();
     }
 
+    /// Returns whether writes are rejected at once. While the backend is behind but has disk space, they are delayed.
     private boolean isBehind() {
-        return backendIsBehind() || status().commit() - appliedIndex() > MAX_APPLY_GAP;
+        return (committer.waitsForRoom() && backendIsBehind()) || status().commit() - appliedIndex() > MAX_APPLY_GAP;
     }
 
     /// Returns whether too many changes await a backend commit or an index flush. Both continue regardless, so the

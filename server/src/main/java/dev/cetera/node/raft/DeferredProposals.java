@@ -4,9 +4,8 @@ import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Queues proposals while there is no leader or leadership is being transferred. They stay queued, in order, for as
-/// long as their clients wait. The queue is bounded upstream: by [PendingProposals] for local proposals and by
-/// [InboundMessageFilter] for forwarded ones.
+/// Queues proposals that cannot be submitted yet, in order, until their deadlines. The queue is bounded upstream: by
+/// [PendingProposals] for local proposals and by [InboundMessageFilter] for forwarded ones.
 ///
 /// Confined to the "raft" loop.
 ///

@@ -44,7 +44,7 @@ public final class DiskStallStepDown {
 
     /// Creates the check.
     ///
-    /// @param isBehind returns whether requests are rejected because too many changes await a backend commit
+    /// @param isBehind returns whether writes are delayed because too many changes await a backend commit
     /// @param isFull returns whether the disk is full
     /// @param committedIndex returns the last index committed to the backend
     /// @param stepAside transfers leadership if the other members have a quorum without this one

@@ -90,10 +90,10 @@ public final class InboundMessageFilter {
         if (hasEntries && unapplied.get() > mostUnapplied && !beginsTerm(message)) {
             return false;
         }
-        boolean isProposal = message instanceof Message.Propose;
-        if ((hasEntries || isProposal) && !beginsTerm(message) && backendIsBehind.getAsBoolean()) {
+        if (hasEntries && !beginsTerm(message) && backendIsBehind.getAsBoolean()) {
             return false;
         }
+        boolean isProposal = message instanceof Message.Propose;
         var count = counter(message);
         int maxCount = isProposal ? MAX_PROPOSALS : MAX_OTHERS;
         var bytes = byteCounter(message);

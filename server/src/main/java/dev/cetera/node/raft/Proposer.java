@@ -39,6 +39,8 @@ public final class Proposer {
     private final RequestIdGenerator ids;
     private final StateMachine machine;
     private final Consumer<RaftLoop.Input> raft;
+    private final Consumer<RaftLoop.Input.Propose> direct;
+    private final Consumer<RaftLoop.Input.Propose> throttled;
     private final BooleanSupplier isBehind;
     private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
@@ -50,7 +52,7 @@ public final class Proposer {
     /// Creates a proposer.
     ///
     /// @param raft receives the proposals
-    /// @param isBehind returns whether this member's backlog is too large to accept new requests
+    /// @param isBehind returns whether this member's backlog is too large, and will not drain soon
     /// @param usableVersion returns the version whose features may be proposed
     public Proposer(
             MemberConfig config,
@@ -68,6 +70,8 @@ public final class Proposer {
         this.ids = ids;
         this.machine = machine;
         this.raft = raft;
+        this.direct = raft::accept;
+        this.throttled = proposal -> raft.accept(new RaftLoop.Input.Write(proposal));
         this.isBehind = isBehind;
         this.growth = new GrowthAdmission(machine, time);
     }
@@ -156,7 +160,8 @@ public final class Proposer {
             callback.refused(noMemory);
             return;
         }
-        submit(requests, id, complete.toByteArray(), inTerm, growth.releasing(growthBytes, callback));
+        var route = complete.hasAlarm() ? direct : throttled;
+        submit(route, requests, id, complete.toByteArray(), inTerm, growth.releasing(growthBytes, callback));
     }
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
@@ -172,10 +177,16 @@ public final class Proposer {
         long id = ids.next();
         request.setHeader(RequestHeader.newBuilder().setID(id));
         Members.addV2Form(request, machine.members().now().version());
-        submit(requests, id, request.build().toByteArray(), inTerm, callback);
+        submit(direct, requests, id, request.build().toByteArray(), inTerm, callback);
     }
 
-    private <T> void submit(PendingProposals<T> pending, long id, byte[] data, long inTerm, Callback<T> callback) {
+    private <T> void submit(
+            Consumer<RaftLoop.Input.Propose> route,
+            PendingProposals<T> pending,
+            long id,
+            byte[] data,
+            long inTerm,
+            Callback<T> callback) {
         var stages = StageListener.current();
         var waiter =
                 newWaiter(stages == null ? callback : new TimedProposal<>(callback, stages, time, syncs), data.length);
@@ -184,7 +195,7 @@ public final class Proposer {
             callback.refused(refusal);
             return;
         }
-        raft.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiter.deadlineNanos()));
+        route.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiter.deadlineNanos()));
     }
 
     private <T> PendingProposals.Waiter<T> newWaiter(Callback<T> callback, int bytes) {
@@ -208,7 +219,7 @@ public final class Proposer {
             if (noMemory != null) {
                 callback.refused(noMemory);
             } else {
-                submit(v2Requests, id, complete.toByteArray(), 0, growth.releasing(growthBytes, callback));
+                submit(throttled, v2Requests, id, complete.toByteArray(), 0, growth.releasing(growthBytes, callback));
             }
         }
     }

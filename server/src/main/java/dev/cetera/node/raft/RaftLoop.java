@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /// Feeds events to the raft state machine and carries out its output. It never touches the disk, so ticks continue
 /// while a sync is stalled.
@@ -58,6 +59,12 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         /// @param inTerm the term that this member must lead for the request to be proposed; 0 for no such
         ///     condition
         record Propose(long requestId, byte[] data, long inTerm, long deadlineNanos) implements Input {}
+
+        /// A proposal that is subject to backpressure: it waits while the backend is behind.
+        record Write(Propose proposal) implements Input {}
+
+        /// Signals that the backend or the key index has written changes, so that delayed writes may continue.
+        record Flushed() implements Input {}
 
         record ProposeConfChange(ConfChange change, long deadlineNanos) implements Input {}
 
@@ -123,6 +130,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final Raft raft;
     private final Effects effects;
     private final InboundMessageFilter inboundFilter;
+    private final BooleanSupplier backendIsBehind;
     private final LinearizableReads reads;
     private final LogRetention retention;
     private final RequestIdGenerator ids;
@@ -139,6 +147,10 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final HeartbeatMonitor heartbeatMonitor;
     private final SoleVoterCommit soleVoterCommit;
     private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
+
+    /// Client writes and forwarded proposals that wait for the backend. One large delete puts it behind for a moment,
+    /// which must not fail the next write.
+    private final DeferredProposals<Input> delayedWrites = new DeferredProposals<>(this::reject);
 
     /// Writes not yet known to be durable, oldest first.
     private final ArrayDeque<Ready.Write> writes = new ArrayDeque<>();
@@ -160,6 +172,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             Raft raft,
             Effects effects,
             InboundMessageFilter inboundFilter,
+            BooleanSupplier backendIsBehind,
             LinearizableReads reads,
             LogRetention retention,
             RequestIdGenerator ids,
@@ -169,6 +182,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.raft = raft;
         this.effects = effects;
         this.inboundFilter = inboundFilter;
+        this.backendIsBehind = backendIsBehind;
         this.reads = reads;
         this.retention = retention;
         this.ids = ids;
@@ -220,6 +234,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         for (var input : batch) {
             step(input);
         }
+        resumeWrites();
         lostLog.check(raft);
         retention.trim(raft);
         if (fastForward && isSoleVoterWithoutLeader(raft.status())) {
@@ -250,6 +265,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                     raft.tick();
                 }
                 deferredProposals.expire(time.nanos());
+                delayedWrites.expire(time.nanos());
                 lostProposals.tick(raft, effects::abandonBefore);
                 lostLog.tick();
             }
@@ -265,6 +281,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                 }
             }
             case Input.Propose proposal -> propose(proposal, proposal.deadlineNanos());
+            case Input.Write(var proposal) -> write(proposal);
             case Input.ProposeConfChange proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.ProposePromotion proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.Transfer(long target) -> raft.transferLeader(target);
@@ -272,7 +289,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             case Input.Durable(var receipt) -> durable(receipt);
             case Input.Applied(long index) -> applied(index);
             case Input.ConfChanged(var change) -> raft.confChanged(change);
-            case Input.ReadRound() -> {}
+            case Input.ReadRound _, Input.Flushed _ -> {}
             case Input.Reconfigured(var change) -> raft.confChanged(change);
             case Input.Compact(long index) -> retention.cut(raft, index);
             case Input.Truncate(long index) -> retention.truncate(index);
@@ -303,7 +320,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void receive(Input.Received received) {
         if (received.message() instanceof Message.Propose) {
-            propose(received, time.nanos() + requestNanos);
+            write(received);
         } else {
             stepMessage(received);
         }
@@ -326,6 +343,34 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     }
 
     // Proposals
+
+    /// Proposes a write, or delays it for at most half of the request timeout. Its client then still waits, and learns
+    /// that the write had no effect.
+    private void write(Input proposal) {
+        if (delayedWrites.isEmpty() && !backendIsBehind.getAsBoolean()) {
+            admit(proposal);
+        } else {
+            delayedWrites.add(proposal, time.nanos() + requestNanos / 2);
+        }
+    }
+
+    private void resumeWrites() {
+        if (!delayedWrites.isEmpty()) {
+            delayedWrites.passOn(time.nanos(), () -> !backendIsBehind.getAsBoolean(), this::admit);
+        }
+    }
+
+    private void admit(Input proposal) {
+        propose(proposal, proposal instanceof Input.Propose own ? own.deadlineNanos() : time.nanos() + requestNanos);
+    }
+
+    private void reject(Input proposal) {
+        if (proposal instanceof Input.Propose own) {
+            effects.refused(own.requestId(), Refusal.TOO_MANY_REQUESTS);
+        } else {
+            release(proposal);
+        }
+    }
 
     /// Submits or defers a proposal. To preserve order, it is deferred whenever earlier proposals are.
     private void propose(Input proposal, long deadlineNanos) {

@@ -117,10 +117,12 @@ class InboundMessageFilterTest {
     }
 
     @Test
-    void whileTheBackendFileIsBehindNothingComesInThatChangesIt() {
+    void whileTheBackendIsBehindAppendsAreDropped() {
         backendIsBehind.set(true);
         assertThat(inboundFilter.admit(append(1))).isFalse();
-        assertThat(inboundFilter.admit(proposal())).isFalse();
+        assertThat(inboundFilter.admit(proposal()))
+                .as("the raft loop delays it")
+                .isTrue();
         var ofNewTerm = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
         assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, ofNewTerm, 0)))
                 .as("without which nobody could read")
@@ -128,7 +130,6 @@ class InboundMessageFilterTest {
         assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
         backendIsBehind.set(false);
         assertThat(inboundFilter.admit(append(1))).isTrue();
-        assertThat(inboundFilter.admit(proposal())).isTrue();
     }
 
     /// A member of etcd passes on what its own flag allows.

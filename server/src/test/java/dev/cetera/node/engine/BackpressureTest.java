@@ -1,0 +1,104 @@
+package dev.cetera.node.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.apply.StateLimits;
+import dev.cetera.index.IndexLimits;
+import dev.cetera.mvcc.StoreLimits;
+import dev.cetera.node.engine.Engine.Stage;
+import dev.cetera.node.spi.NodeLimits;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Writes that follow a delete of more keys than the memtables of the key index hold.
+class BackpressureTest {
+    private static final IndexLimits INDEX = new IndexLimits(32, 2_000, 4096, 1 << 20, 1_000, 256);
+
+    private final InMemoryCluster cluster = new InMemoryCluster("a", "b", "c");
+    private InMemoryCluster.One leader;
+
+    @BeforeEach
+    void deleteManyKeys() throws Exception {
+        for (var member : cluster.all.values()) {
+            member.sizes = NodeLimits.DEFAULTS.withState(
+                    StateLimits.DEFAULTS.withStore(StoreLimits.DEFAULTS.withIndex(INDEX)));
+            member.start();
+        }
+        cluster.untilLed();
+        leader = cluster.leader();
+        for (int i = 0; i < 100; i++) {
+            leader.put("key" + i, "value");
+            commit();
+        }
+        leader.stuck.add(Stage.BOLT);
+        leader.propose(InternalRaftRequest.newBuilder()
+                .setDeleteRange(DeleteRangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .setRangeEnd(ByteString.copyFromUtf8("l"))));
+        commit();
+        assertThat(leader.engine().machine().store().isIndexBehind()).isTrue();
+    }
+
+    private void commit() throws Exception {
+        cluster.settle();
+        cluster.all.values().forEach(member -> member.engine().commit());
+        cluster.settle();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        leader.stuck.clear();
+        cluster.close();
+    }
+
+    @Test
+    void localAndForwardedWritesWaitForTheFlushAndThenSucceed() throws Exception {
+        var local = leader.put("local", "1");
+        var forwarded = cluster.follower().put("forwarded", "2");
+        cluster.pass(1_000);
+        assertThat(local.isOpen()).isTrue();
+        assertThat(forwarded.isOpen()).isTrue();
+
+        leader.stuck.clear();
+        cluster.settle(); // without a tick
+
+        assertThat(local.values).hasSize(1);
+        assertThat(forwarded.values).hasSize(1);
+    }
+
+    @Test
+    void writesThatWaitTooLongAreRejectedAndNeverApplied() throws Exception {
+        var local = leader.put("local", "1");
+        cluster.follower().put("forwarded", "2");
+        cluster.pass(3_000);
+        assertThat(local.isOpen()).isTrue();
+
+        cluster.pass(1_000);
+        assertThat(local.refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
+
+        leader.stuck.clear();
+        cluster.pass(1_000);
+        assertThat(leader.get("local")).isNull();
+        assertThat(leader.get("forwarded")).isNull();
+        assertThat(leader.engine().outstanding().messages()).isZero();
+    }
+
+    @Test
+    void anAlarmDoesNotWait() throws Exception {
+        var raised = leader.propose(InternalRaftRequest.newBuilder()
+                .setAlarm(AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                        .setAlarm(AlarmType.NOSPACE)
+                        .setMemberID(leader.engine().memberId())));
+        cluster.settle();
+
+        assertThat(raised.values).hasSize(1);
+    }
+}
