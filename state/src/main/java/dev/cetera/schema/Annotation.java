@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param unindexed the checksum of the records that are newer than the index checkpoint
 /// @param checkpoint the key index's description of its files; empty if it has none
 public record Annotation(long rows, RecordSums records, RecordSums unindexed, ByteString checkpoint) {
-    private static final byte VERSION = 2;
+    private static final byte VERSION = 3;
     private static final int HEADER_BYTES = 1 + 5 * Long.BYTES;
 
     /// Returns whether the records have checksums, which they get when they are first indexed.

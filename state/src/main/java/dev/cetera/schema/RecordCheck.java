@@ -31,7 +31,6 @@ public final class RecordCheck {
     public void scanTo(long total) throws IOException {
         while (bytes < total && cursor.next()) {
             var key = cursor.key();
-            // The sums can miss a flip in the highest bits of a revision, which changes the order.
             if (!Revision.isKey(key) || Arrays.compareUnsigned(lastKey, key) >= 0) {
                 throw file.corrupt("invalid revision in bucket key after revision " + lastRevision);
             }

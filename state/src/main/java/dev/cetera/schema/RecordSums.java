@@ -6,8 +6,8 @@ import java.util.zip.CRC32C;
 /// An order-independent checksum over a set of records of [Bucket#KEY]. If exactly one record differs between two sets,
 /// the two sums identify its revision. Immutable.
 ///
-/// @param plain the sum of the records' checksums
-/// @param weighted the sum of the checksums, each multiplied by its main revision
+/// @param plain the sum of one term per record, which covers its checksum, sub revision and tombstone mark
+/// @param weighted the sum of the terms, each multiplied by its main revision
 public record RecordSums(long plain, long weighted) {
     public static final RecordSums EMPTY = new RecordSums(0, 0);
 
@@ -22,7 +22,10 @@ public record RecordSums(long plain, long weighted) {
     ///
     /// @param checksum the record's [#checksum]
     public RecordSums plus(long main, long sub, boolean tombstone, int checksum) {
-        long term = Integer.toUnsignedLong(checksum) + (sub << 33) + (tombstone ? 1L << 32 : 0);
+        // The term is odd, so that every bit of the main revision changes the product. Every bit of the sub revision is
+        // folded into the remaining 30 bits.
+        long foldedSub = sub ^ (sub >>> 30) ^ (sub >>> 60);
+        long term = 1 | Integer.toUnsignedLong(checksum) << 1 | (tombstone ? 1L << 33 : 0) | foldedSub << 34;
         return new RecordSums(plain + term, weighted + term * main);
     }
 
