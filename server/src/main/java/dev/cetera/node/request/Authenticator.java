@@ -1,6 +1,5 @@
 package dev.cetera.node.request;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
@@ -30,10 +29,6 @@ final class Authenticator {
     /// The maximum number of password checks for one request. The check is repeated if the auth revision changes in
     /// the meantime; at a rate of change that exhausts this limit, clients are locked out anyway.
     private static final int MAX_ATTEMPTS = 10;
-
-    /// A hash that matches no password. It is checked for unknown users, so that the response takes equally long.
-    private static final ByteString DUMMY_HASH =
-            ByteString.copyFromUtf8("$2a$10$7EqJtq98hPqEX7fNZaFWoOhi5DUyLbVnwzAEhDV2MjmJIg5pKVY1y");
 
     private static final Log LOG = Log.of("auth");
     private static final Log SERVER_LOG = Log.of("etcdserver");
@@ -131,8 +126,11 @@ final class Authenticator {
         }
         work.later(callback, () -> {
             var hash = authSnapshot.passwordHash(request.getName());
-            boolean passwordMatches = passwordHasher.matches(hash == null ? DUMMY_HASH : hash, request.getPassword());
-            if (hash == null || !passwordMatches) {
+            if (hash == null) {
+                // Takes as long as a check at the configured cost, so that timing does not reveal user names.
+                var _ = passwordHasher.hash(request.getPassword());
+            }
+            if (hash == null || !passwordHasher.matches(hash, request.getPassword())) {
                 var name = Log.shown(request.getName());
                 LOG.notice("authentication failed, invalid password for user " + name);
                 SERVER_LOG.error("invalid authentication request to user " + name + " was issued");
