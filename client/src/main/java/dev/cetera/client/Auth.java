@@ -21,6 +21,7 @@ import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /// The Auth service: users, roles and permissions. Methods block, like those of [KV].
@@ -97,7 +98,7 @@ public final class Auth {
     }
 
     /// Creates a user who can authenticate only with the common name of a client certificate. Go etcd 3.3
-    /// ignores that option, and gives the user an empty password.
+    /// ignores that option, and gives the user a random password that nobody knows.
     public DoneResponse addUserWithoutPassword(String name) {
         return CallInvoker.await(async().addUserWithoutPassword(name));
     }
@@ -207,6 +208,7 @@ public final class Auth {
                     AuthGrpc.getUserAddMethod(),
                     AuthUserAddRequest.newBuilder()
                             .setName(name)
+                            .setPassword(UUID.randomUUID().toString())
                             .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                             .build(),
                     RetryPolicy.IF_NOT_SENT,

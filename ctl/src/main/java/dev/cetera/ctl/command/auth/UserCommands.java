@@ -18,6 +18,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
+import java.util.UUID;
 
 /// The `user` commands, which manage users, their passwords and their roles.
 public final class UserCommands {
@@ -72,7 +73,9 @@ public final class UserCommands {
         var given = session.flags().text("new-user-password");
         int colon = name.indexOf(':');
         if (session.flags().is("no-password")) {
-            request.setOptions(UserAddOptions.newBuilder().setNoPassword(true));
+            // etcd 3.3 ignores the option, and would accept the empty password. Later releases ignore the password.
+            request.setPassword(UUID.randomUUID().toString())
+                    .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
         } else if (!given.isEmpty()) {
             request.setPassword(given);
         } else if (colon < 0) {

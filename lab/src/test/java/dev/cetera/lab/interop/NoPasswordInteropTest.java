@@ -1,0 +1,50 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.client.Client;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.testkit.Evidence;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Users without a password, created in Go etcd by our clients. etcd 3.3 does not know that option.
+@Tag("interop")
+class NoPasswordInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.3", "3.7"})
+    void theEmptyPasswordIsRejected(String release) throws Exception {
+        var member = evidence.closing(Member.in(evidence.directory(), "a")).start(Program.etcd(release));
+        var client = Client.builder().endpoints(member.endpoint()).timeout(Cluster.PATIENCE);
+        var auth = evidence.closing(client.connect()).auth();
+        auth.addUserWithoutPassword("by-client");
+        var added = new CommandLines(member.endpoint(), evidence.directory())
+                .ceteractl(Line.of("user add by-ceteractl --no-password"));
+        assertThat(added.code()).as(added.err()).isZero();
+        auth.addUser("root", "secret");
+        auth.addRole("root");
+        auth.grantRole("root", "root");
+        auth.enable();
+
+        var raw = AuthGrpc.newBlockingStub(
+                evidence.closing(new RawConnection(member)).channel());
+        for (var name : List.of("by-client", "by-ceteractl")) {
+            var login = AuthenticateRequest.newBuilder().setName(name).build();
+            assertThatThrownBy(() -> raw.authenticate(login))
+                    .hasMessageContaining(release.equals("3.3") ? "invalid user ID or password" : "no password user");
+        }
+    }
+}
