@@ -175,6 +175,18 @@ class AuthAdvisoriesTest {
                 .containsExactly(bytes("secret"));
     }
 
+    @Test
+    void anUnknownUserCostsOneHashOfTheConfiguredCost() throws Exception {
+        member.hasher.hashed = 0;
+        member.hasher.checked = 0;
+        var login = AuthenticateRequest.newBuilder().setName("unknown").build();
+
+        assertThat(told("Auth/Authenticate", login, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
+
+        assertThat(member.hasher.hashed).isOne();
+        assertThat(member.hasher.checked).isZero();
+    }
+
     /// What passwords are good enough is left to whoever gives them, as in etcd after this advisory. However
     /// short one is, nothing else stands for it.
     @Test

@@ -15,6 +15,7 @@ import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.Bcrypt;
+import dev.cetera.auth.PasswordHasher;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.BlockingExecutor;
@@ -121,6 +122,31 @@ public final class AuthFixture implements AutoCloseable {
         }
     }
 
+    /// Counts the slow operations.
+    static final class CountingHasher implements PasswordHasher {
+        private final Bcrypt bcrypt = new Bcrypt(4, new SecureRandom());
+        int hashed;
+        int checked;
+
+        @Override
+        public ByteString hash(String password) {
+            hashed++;
+            return bcrypt.hash(password);
+        }
+
+        @Override
+        public boolean matches(ByteString hash, String password) {
+            checked++;
+            return bcrypt.matches(hash, password);
+        }
+
+        @Override
+        public String unknowable() {
+            return bcrypt.unknowable();
+        }
+    }
+
+    final CountingHasher hasher = new CountingHasher();
     final SteppedEngine member;
     final LocalNode desk;
     final Services services;
@@ -141,7 +167,7 @@ public final class AuthFixture implements AutoCloseable {
                 disk,
                 SteppedEngine.Settings.DEFAULTS,
                 feed,
-                around -> around.withTokens(kind).withHashing(new Bcrypt(4, new SecureRandom())));
+                around -> around.withTokens(kind).withHashing(hasher));
         member.engine.tick();
         member.settle();
         desk = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
