@@ -51,6 +51,8 @@ public final class GrpcMetrics {
             "etcdserverpb.Lease/LeaseRevoke",
             "etcdserverpb.Maintenance/Status");
 
+    public final WatchSendMetrics watchSends;
+
     private final Registry registry;
     private final Detail detail;
     /// Filled while services are registered, read afterwards.
@@ -62,6 +64,7 @@ public final class GrpcMetrics {
     GrpcMetrics(Registry registry, Detail detail) {
         this.registry = registry;
         this.detail = detail;
+        this.watchSends = new WatchSendMetrics(registry);
     }
 
     /// The counters of one method.

@@ -47,12 +47,20 @@ public final class Histogram {
     }
 
     public void observeNanos(long nanos) {
+        observeNanos(nanos, 1);
+    }
+
+    /// Records the same duration several times.
+    void observeNanos(long nanos, int times) {
+        if (times == 0) {
+            return;
+        }
         int i = 0;
         while (i < boundNanos.length && nanos > boundNanos[i]) {
             i++;
         }
-        buckets[i].increment();
-        sumNanos.add((double) nanos);
+        buckets[i].add(times);
+        sumNanos.add((double) nanos * times);
     }
 
     /// Returns the number of observations.

@@ -12,6 +12,9 @@ import dev.cetera.api.etcdserverpb.DefragmentRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.client.Client;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.WatchOption;
 import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
@@ -27,6 +30,7 @@ import dev.cetera.tls.TestAuthority.Wish;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,7 +49,7 @@ class MonitoringInteropTest {
     private static final Path ALERTS = MONITORING.resolve("alerts.yaml");
 
     /// The metrics that `docs/monitoring.md` lists as absent.
-    private static final Pattern ABSENT = Pattern.compile("etcd_debugging_server_watch_send_loop_|go_gc_gogc_percent"
+    private static final Pattern ABSENT = Pattern.compile("go_gc_gogc_percent"
             + "|go_gc_duration_seconds\\{quantile|go_memstats_(buck_hash|frees|gc_sys|heap_objects|heap_released"
             + "|last_gc|mallocs|mcache|mspan|next_gc|other_sys|stack)");
 
@@ -84,6 +88,7 @@ class MonitoringInteropTest {
                             .build());
             var _ = connection.maintenance(Cluster.PATIENCE).defragment(DefragmentRequest.getDefaultInstance());
             assertThat(member.get("/readyz").statusCode()).isEqualTo(200);
+            watch(member);
         }
         Await.await(
                 "etcd has probed a peer",
@@ -99,11 +104,34 @@ class MonitoringInteropTest {
         assertThat(shapes(ours)).noneMatch(ABSENT.asPredicate());
 
         var commit = "etcd_debugging_disk_backend_commit_";
-        var measured = MemberMetrics.parse(ours.member(0).get("/metrics").body(), commit, "process_", "cetera_disk_");
+        var sends = "etcd_debugging_server_watch_send_loop_";
+        Await.await(
+                "the progress notification is counted",
+                Cluster.PATIENCE,
+                () -> !ours.member(0).get("/metrics").body().contains(sends + "progress_duration_seconds_count 0"));
+        var scrape = ours.member(0).get("/metrics").body();
+        var measured = MemberMetrics.parse(scrape, commit, sends, "process_", "cetera_disk_");
         assertThat(measured.samples())
                 .filteredOn(sample -> !sample.name().endsWith("_bucket"))
                 .hasSizeGreaterThan(15)
                 .allMatch(sample -> sample.value() > 0);
+    }
+
+    /// Has a member send each kind of watch response.
+    private static void watch(Member member) throws Exception {
+        try (var client = Client.builder()
+                        .endpoints(member.endpoint())
+                        .timeout(Cluster.PATIENCE)
+                        .connect();
+                var batches = client.watch().open(KeyRange.prefix("w"), WatchOption.DEFAULTS.withProgress())) {
+            client.kv().put("w", "1");
+            assertThat(batches.poll(Cluster.PATIENCE).orElseThrow().isProgress())
+                    .isFalse();
+            Await.await("a progress notification", Cluster.PATIENCE, () -> {
+                client.watch().requestProgress();
+                return batches.poll(Duration.ofSeconds(1)).isPresent();
+            });
+        }
     }
 
     /// Returns the type lines and the series of all members, without label values other than bucket bounds.

@@ -3,6 +3,7 @@ package dev.cetera.rpc.interceptor;
 import dev.cetera.api.Refusal;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.GrpcMetrics;
+import dev.cetera.metrics.WatchSendMetrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.ReleaseErrors;
@@ -20,6 +21,7 @@ import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /// Counts the calls and messages of every method, and rejects calls that require a leader while there is none. Watch
 /// and lease keep-alive streams tolerate a short election and end themselves after a long one, because etcd's client
@@ -32,6 +34,8 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
     /// The call attribute that holds a streaming call's counter, for messages that bypass grpc-java.
     private static final Attributes.Key<Counter> SENT = Attributes.Key.create("cetera-sent");
+
+    private static final Attributes.Key<WatchSendMetrics> WATCH_SENDS = Attributes.Key.create("cetera-watch-sends");
 
     private final ServerCallHandler<Q, A> next;
     private final Node node;
@@ -91,11 +95,16 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         return counter == null ? new Counter() : counter; // the call has no metrics
     }
 
+    /// Returns the histograms for a watch call's responses, or null if the call has no metrics.
+    public static @Nullable WatchSendMetrics watchSends(ServerCall<?, ?> call) {
+        return call.getAttributes().get(WATCH_SENDS);
+    }
+
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         counters.started.increment();
         metrics.request(type, headers.get(MetadataKeys.CLIENT_VERSION));
-        var counting = new CountingCall<>(call, node, counters, type == MethodType.UNARY, inFlight);
+        var counting = new CountingCall<>(call, node, metrics, counters, type == MethodType.UNARY, inFlight);
         if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && needsLeader(headers)) {
             counting.close(Refusal.NO_LEADER.status(), new Metadata());
             return new ServerCall.Listener<>() {};
@@ -112,7 +121,13 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         private final Attributes attributes;
         private final AtomicBoolean ended = new AtomicBoolean();
 
-        CountingCall(ServerCall<Q, A> call, Node node, GrpcMetrics.Method counters, boolean unary, LongAdder inFlight) {
+        CountingCall(
+                ServerCall<Q, A> call,
+                Node node,
+                GrpcMetrics metrics,
+                GrpcMetrics.Method counters,
+                boolean unary,
+                LongAdder inFlight) {
             super(call);
             this.node = node;
             this.unary = unary;
@@ -122,7 +137,10 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             this.startNanos = counters.now();
             this.attributes = unary
                     ? call.getAttributes()
-                    : call.getAttributes().toBuilder().set(SENT, counters.sent).build();
+                    : call.getAttributes().toBuilder()
+                            .set(SENT, counters.sent)
+                            .set(WATCH_SENDS, metrics.watchSends)
+                            .build();
         }
 
         @Override

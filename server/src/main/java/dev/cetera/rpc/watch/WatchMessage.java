@@ -31,6 +31,10 @@ final class WatchMessage {
         this.response = response;
     }
 
+    Response response() {
+        return response;
+    }
+
     /// Creates the message for a response.
     ///
     /// @param header an encoded `ResponseHeader`

@@ -1,6 +1,7 @@
 package dev.cetera.rpc.watch;
 
 import dev.cetera.metrics.Counter;
+import dev.cetera.metrics.WatchSendMetrics;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.DirectConnection;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
@@ -13,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// Sends a watch call's messages to its client. Confined to the thread that drives the dispatcher.
 sealed interface WatchSender {
@@ -137,6 +139,9 @@ sealed interface WatchSender {
         private final WatchMemory memory;
         private final AtomicInteger stalledTicks = new AtomicInteger();
         private final MessageFramer batch = new MessageFramer();
+        private final @Nullable WatchSendMetrics metrics;
+        /// Times the current batch; null while that is empty.
+        private WatchSendMetrics.@Nullable Batch timing;
 
         private Batched(
                 ServerCall<?, WatchMessage> call,
@@ -152,6 +157,7 @@ sealed interface WatchSender {
             this.stream = directConnection.beginning();
             this.maxUnsentBytes = maxUnsentBytes;
             this.sent = sent;
+            this.metrics = MetricsInterceptor.watchSends(call);
             this.ready = ready;
             this.inFlightBytes = inFlightBytes;
         }
@@ -172,6 +178,13 @@ sealed interface WatchSender {
             int more = batch.size() - before;
             unsent.addAndGet(before == 0 ? BATCH_OVERHEAD_BYTES + more : more);
             sent.increment();
+            if (metrics != null) {
+                if (timing == null) {
+                    timing = metrics.newBatch();
+                }
+                var response = message.response();
+                timing.add(response.events().count(), response.created() || response.canceled());
+            }
             if (batch.size() >= maxUnsentBytes / 2) {
                 flush(); // so that a long turn does not build one huge batch
             }
@@ -183,8 +196,13 @@ sealed interface WatchSender {
             if (length > 0) {
                 inFlightBytes.addAndGet(BATCH_OVERHEAD_BYTES + length);
                 var frames = batch.take();
+                var timed = timing;
+                timing = null;
                 memory.sending(frames);
                 directConnection.pass(stream, frames, () -> {
+                    if (timed != null) {
+                        timed.written();
+                    }
                     memory.sent(frames);
                     stalledTicks.set(0);
                     onWritten(length);
