@@ -430,6 +430,9 @@ public final class Simulation {
         for (int turns = 0; busy; turns++) {
             check(turns < MAX_TURNS_TO_START, pending.size() + " requests or a compaction never end");
             time.nanos += 1_000_000L; // work deferred by a full disk is retried only after some time
+            if (turns % 100 == 99) {
+                member.commit(); // writes may be waiting for the periodic commit
+            }
             for (var stage : Engine.Stage.values()) {
                 member.turn(stage);
             }

@@ -273,12 +273,14 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
         createOutgoingSnapshot();
         var backend = machine.backend();
-        if (backend.pendingChanges() >= commitAtChanges || backend.pendingBytes() >= commitAtBytes) {
-            effects.commitSoon();
-        }
         if (releaseMemory) {
             machine.store().tidy();
             effects.memoryReleased();
+        }
+        if (backend.pendingChanges() >= commitAtChanges
+                || backend.pendingBytes() >= commitAtBytes
+                || machine.store().isIndexBehind()) {
+            effects.commitSoon();
         }
     }
 

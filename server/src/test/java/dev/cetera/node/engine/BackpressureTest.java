@@ -42,7 +42,7 @@ class BackpressureTest {
                 .setDeleteRange(DeleteRangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))
                         .setRangeEnd(ByteString.copyFromUtf8("l"))));
-        commit();
+        cluster.settle();
         assertThat(leader.engine().machine().store().isIndexBehind()).isTrue();
     }
 
@@ -67,7 +67,7 @@ class BackpressureTest {
         assertThat(forwarded.isOpen()).isTrue();
 
         leader.stuck.clear();
-        cluster.settle(); // without a tick
+        cluster.settle(); // without a tick or a periodic commit
 
         assertThat(local.values).hasSize(1);
         assertThat(forwarded.values).hasSize(1);
