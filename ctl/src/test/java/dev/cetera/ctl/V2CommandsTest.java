@@ -90,6 +90,16 @@ class V2CommandsTest {
         }
     }
 
+    /// These are etcdctl's usual results. Its dial can time out first, so no test compares with it.
+    @Test
+    void anExpiredTotalTimeoutFailsTheCommand() {
+        var message = "Error:  context deadline exceeded\n";
+
+        assertThat(run(endpoint, "--total-timeout=1ns", "get", "a")).isEqualTo(new CommandResult(2, "", message));
+        assertThat(run(endpoint, "--total-timeout=1ns", "--no-sync", "get", "a"))
+                .isEqualTo(new CommandResult(4, "", message));
+    }
+
     @Test
     void aRequestThatWasNotSentGoesToTheNextEndpoint() throws IOException {
         responses.add(SET);

@@ -79,8 +79,6 @@ class CeteractlV2InteropTest {
             -o other get /simple/dash
             --debug --no-sync set /debug a&b --ttl 0
             --debug get /debug
-            --total-timeout 1ns get /debug
-            --no-sync --total-timeout 1ns get /debug
             get
             set /key
             mkdir
