@@ -198,6 +198,17 @@ public final class Cluster implements AutoCloseable {
         });
     }
 
+    /// Waits until every running voter has applied the addition of a member. A joiner may ask any of them for the
+    /// member
+    /// list, and exits if it is not in it.
+    public void awaitListed(Member added) {
+        for (Member member : running()) {
+            eventually(
+                    member.name() + " lists " + added.name(),
+                    () -> status(member).getIsLearner() || idOf(added, member) != 0);
+        }
+    }
+
     /// Adds a member with a new name via a running member, and returns it unstarted. It joins when it is started.
     public Member add(String name, Member through) throws IOException {
         return add(name, through, false);
@@ -223,6 +234,7 @@ public final class Cluster implements AutoCloseable {
             }
             return idOf(added, through) != 0;
         });
+        awaitListed(added);
         members.add(added);
         String all = listMembers(through).stream()
                 .map(member ->

@@ -317,6 +317,7 @@ class DirectoryDoctorInteropTest {
                         .orElseThrow();
                 // The member supplies OTHER_FLAGS, and the step's flags override them.
                 var program = words.contains("--force-new-cluster") ? Program.underTest() : member.program();
+                cluster.awaitListed(member);
                 member.start(program, words.subList(2, words.size()).toArray(String[]::new));
             }
             case "ceteractl" ->

@@ -40,6 +40,7 @@ class WipedMemberInteropTest {
 
         ctl.ok("member remove m3");
         ctl.ok("member add m3 --peer-urls " + wiped.peerUrl());
+        cluster.awaitListed(wiped);
         wiped.start(cetera, "--initial-cluster-state=existing");
         assertThat(Ceteractl.at(wiped).ok("get key --print-value-only")).isEqualTo("value\n");
     }
