@@ -789,7 +789,11 @@ final class Host implements SimChannel.Target {
     /// Flips a bit in an index file of the running member, which must stop if it reads that block.
     void flipIndexBit() throws IOException {
         if (corruptIndexFile == null) {
-            corruptIndexFile = IndexFaults.flipBit(disk, random);
+            try {
+                corruptIndexFile = IndexFaults.flipBit(disk, random);
+            } catch (SimulatedCrash _) {
+                return; // the power failed during long work, whose thread has not reported it yet
+            }
             trace.add(name, "has a flipped bit in", String.valueOf(corruptIndexFile));
             if (corruptIndexFile != null) {
                 indexChecks.expectDamage();
