@@ -15,7 +15,9 @@ import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -125,7 +127,7 @@ final class BackendFlip {
             try {
                 var found = read.getValue().from(machine);
                 check(
-                        found.equals(expected.get(read.getKey())),
+                        Objects.equals(comparable(kind, found), comparable(kind, expected.get(read.getKey()))),
                         () -> who + " serves wrong data as its " + read.getKey() + ": " + found);
             } catch (IOException damaged) {
                 requireNamed(who, damaged);
@@ -140,6 +142,18 @@ final class BackendFlip {
             detected = true;
         }
         return detected ? BitFlips.Outcome.DETECTED : BitFlips.Outcome.HARMLESS;
+    }
+
+    /// Omits the membership rows after a flip in a meta page. The previous commit may have the same index and other
+    /// such
+    /// rows, because older releases rewrite them while they replay the log.
+    private static @Nullable Object comparable(BoltRegions.Kind kind, @Nullable Object result) {
+        if (kind != BoltRegions.Kind.META || !(result instanceof ReplicaConsistency.Digest digest)) {
+            return result;
+        }
+        var buckets = new TreeMap<>(digest.buckets());
+        buckets.keySet().removeAll(List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED));
+        return new ReplicaConsistency.Digest(digest.member(), digest.index(), buckets);
     }
 
     private static void requireNamed(String who, IOException error) {
