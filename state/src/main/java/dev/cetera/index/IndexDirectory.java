@@ -28,6 +28,7 @@ public final class IndexDirectory {
     private final AtomicLong nextNumber = new AtomicLong(1);
     private final Set<Path> damagedFiles = ConcurrentHashMap.newKeySet();
     private volatile @Nullable CorruptionException damage;
+    private volatile boolean durable;
 
     /// Reads and writes nothing.
     public IndexDirectory(Disk disk, Path path, IndexLimits limits) {
@@ -114,9 +115,11 @@ public final class IndexDirectory {
     }
 
     NewRun create() throws IOException {
-        if (!disk.exists(path)) {
+        // The directory may exist without being durable, after a full disk or a kill.
+        if (!durable) {
             disk.createDirectories(path);
             disk.syncDirectory(path.resolveSibling(""));
+            durable = true;
         }
         long number = nextNumber.getAndIncrement();
         return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW));

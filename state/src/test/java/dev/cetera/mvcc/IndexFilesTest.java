@@ -41,6 +41,16 @@ class IndexFilesTest {
     }
 
     @Test
+    void aDirectoryThatAFailedAttemptLeftIsMadeDurable() throws IOException {
+        for (int seed = 0; seed < 10; seed++) {
+            var empty = new IndexFixture(new FakeDisk(seed));
+            empty.disk.createDirectories(IndexFixture.INDEX);
+            empty.put(0, 100);
+            assertThat(new IndexFixture(empty.disk.crash()).log).isEmpty();
+        }
+    }
+
+    @Test
     void aCleanStopLeavesNothingToRedo() throws IOException {
         fixture.compact();
         fixture.put(501, 510).store.commitForClose();
