@@ -98,7 +98,10 @@ final class RevisionLog implements Closeable {
     private boolean seek(Cursor records) throws IOException {
         if (Revision.mainOf(from) < firstComplete) {
             var _ = records.seek(from);
-            if (records.prev() && Revision.isKey(records.key())) {
+            if (records.prev()) {
+                if (!Revision.isKey(records.key())) {
+                    throw verifier.corrupt("invalid revision in bucket key before revision " + Revision.mainOf(from));
+                }
                 var _ = verifier.verify(view.index(), records.key(), KeyValue.of(records.value()));
             }
         }

@@ -75,6 +75,14 @@ class ChecksumTest {
     }
 
     @Test
+    void aDamagedSeparatorDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
+        fixture.compact();
+        flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 8);
+        assertThatThrownBy(() -> fixture.store.history(301, 1000, Long.MAX_VALUE))
+                .hasMessageContaining("invalid revision in bucket key before revision 301");
+    }
+
+    @Test
     void aDamagedLastRevisionDoesNotTurnTheStoreBack() throws IOException {
         fixture.compact();
         fixture.put(300, 310).store.commitForClose();
