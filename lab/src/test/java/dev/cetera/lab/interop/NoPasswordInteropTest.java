@@ -25,7 +25,7 @@ class NoPasswordInteropTest {
     final Evidence evidence = new Evidence();
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.3", "3.7"})
+    @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
     void theEmptyPasswordIsRejected(String release) throws Exception {
         var member = evidence.closing(Member.in(evidence.directory(), "a")).start(Program.etcd(release));
         var client = Client.builder().endpoints(member.endpoint()).timeout(Cluster.PATIENCE);
