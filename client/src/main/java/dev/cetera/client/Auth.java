@@ -98,7 +98,7 @@ public final class Auth {
     }
 
     /// Creates a user who can authenticate only with the common name of a client certificate. Go etcd 3.3
-    /// ignores that option, and gives the user a random password that nobody knows.
+    /// ignores that option, and gives the user a random password, which the client discards.
     public DoneResponse addUserWithoutPassword(String name) {
         return CallInvoker.await(async().addUserWithoutPassword(name));
     }

@@ -1,7 +1,7 @@
 package dev.cetera.metrics;
 
 /// The time from queuing a watch response until it is written to the client's socket, under the names of the histograms
-/// of etcd's send loop. Both grow when a client reads slowly. Thread-safe.
+/// of etcd's send loop. As in etcd, a slow client increases it. Thread-safe.
 public final class WatchSendMetrics {
     private final Histogram events;
     private final Histogram perEvent;

@@ -92,7 +92,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// Reports that the key index was compacted.
         void indexCompacted(long revision, long nanos);
 
-        /// Requests a backend commit before the next commit interval, because many changes are pending.
+        /// Requests a backend commit before the next commit interval, because many changes are pending or
+        /// the key index is behind.
         void commitSoon();
 
         /// Reports that changes which are now on disk no longer use memory.

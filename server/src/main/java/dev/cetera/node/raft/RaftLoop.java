@@ -344,8 +344,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     // Proposals
 
-    /// Proposes a write, or delays it for at most half of the request timeout. Its client then still waits, and learns
-    /// that the write had no effect.
+    /// Proposes a write, or delays it for at most half of the request timeout. After that, a local write is rejected
+    /// while its client still waits. A forwarded one is dropped, because raft has no response to a proposal.
     private void write(Input proposal) {
         if (delayedWrites.isEmpty() && !backendIsBehind.getAsBoolean()) {
             admit(proposal);
