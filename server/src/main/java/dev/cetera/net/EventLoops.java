@@ -65,7 +65,7 @@ public final class EventLoops implements AutoCloseable {
     private final AtomicLong unsent = new AtomicLong();
     private final ClientMemory clientMemory = ClientMemory.ofHeap();
     private final ClientMemory peerMemory = ClientMemory.forPeers();
-    private final HeapPool heapPool = HeapPlan.CURRENT.newPool();
+    private final HeapPool heapPool;
     private volatile @Nullable InetSocketAddress source;
 
     EventLoops(
@@ -75,7 +75,8 @@ public final class EventLoops implements AutoCloseable {
             Class<? extends ServerChannel> fileChannelType,
             Class<? extends Channel> outgoingFileType,
             int threads,
-            ConnectionLimit limit) {
+            ConnectionLimit limit,
+            HeapPool heapPool) {
         this.acceptors = new ClosingEventLoopGroup(1, new DefaultThreadFactory("accept", true), io);
         this.workers = loops("client", threads, io);
         this.members = loops("member", 1, io);
@@ -87,6 +88,7 @@ public final class EventLoops implements AutoCloseable {
         this.membersHandshakes = threads("tls-member", 1);
         this.limit = limit;
         this.membersLimit = limit.higher();
+        this.heapPool = heapPool;
         limit.join(heapPool);
         clientMemory.join(heapPool);
         peerMemory.join(heapPool);
@@ -120,11 +122,15 @@ public final class EventLoops implements AutoCloseable {
 
     /// As [#best()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
-        return best(ConnectionLimit.ofProcess(2));
+        return best(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool());
     }
 
     /// As [#best()], with the given connection limit.
     static EventLoops best(ConnectionLimit limit) {
+        return best(limit, HeapPlan.CURRENT.newPool());
+    }
+
+    private static EventLoops best(ConnectionLimit limit, HeapPool pool) {
         int threads = Runtime.getRuntime().availableProcessors();
         return Epoll.isAvailable()
                 ? new EventLoops(
@@ -134,7 +140,8 @@ public final class EventLoops implements AutoCloseable {
                         EpollServerDomainSocketChannel.class,
                         EpollDomainSocketChannel.class,
                         threads,
-                        limit)
+                        limit,
+                        pool)
                 : new EventLoops(
                         NioIoHandler.newFactory(),
                         NioServerSocketChannel.class,
@@ -142,7 +149,8 @@ public final class EventLoops implements AutoCloseable {
                         NioServerDomainSocketChannel.class,
                         NioDomainSocketChannel.class,
                         threads,
-                        limit);
+                        limit,
+                        pool);
     }
 
     public EventLoopGroup acceptors() {

@@ -1,5 +1,6 @@
 package dev.cetera.net;
 
+import dev.cetera.heap.HeapPool;
 import io.netty.channel.ChannelException;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
@@ -27,6 +28,7 @@ public final class UnopenableChannel extends NioSocketChannel {
                 NioServerDomainSocketChannel.class,
                 UnopenableChannel.class,
                 1,
-                ConnectionLimit.ofProcess());
+                ConnectionLimit.ofProcess(),
+                new HeapPool(0));
     }
 }

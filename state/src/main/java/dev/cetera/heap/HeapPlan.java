@@ -19,7 +19,13 @@ public record HeapPlan(long heapBytes) {
     /// Sizes are given in 256ths of the heap, which are MiB of the smallest heap.
     private static final int PARTS = 256;
 
-    private static final int POOL_PARTS = 36;
+    private static final int POOL_PARTS = 84;
+    private static final int PROXY_POOL_PARTS = 68;
+
+    /// The most that one budget borrows. The rest of the pool keeps a member usable while one kind of load, such as
+    /// leaked leases or watchers, stays at its limit.
+    private static final int LOAN_PARTS = POOL_PARTS - 12;
+
     private static final int NO_CAP = Integer.MAX_VALUE;
 
     /// When a budget is in use. Budgets that are not in use at the same time are planned into the same memory.
@@ -42,29 +48,30 @@ public record HeapPlan(long heapBytes) {
     public enum Budget {
         // Pooled: the guaranteed parts, and the most parts
         REQUESTS(Use.SERVING, 6, 32),
-        STREAMS(Use.SERVING, 2, 16),
+        STREAMS(Use.SERVING, 2, 2 + LOAN_PARTS),
         CHUNKS(Use.SERVING, 2, 32),
-        CONNECTIONS(Use.SERVING, 2, 2 + POOL_PARTS),
+        CONNECTIONS(Use.SERVING, 2, 2 + LOAN_PARTS),
         PEER_REQUESTS(Use.MEMBER, 1, 32),
         PEER_STREAMS(Use.MEMBER, 1, 16),
         PEER_CHUNKS(Use.MEMBER, 1, 32),
-        WATCHERS(Use.MEMBER, 2, 16),
-        EVENTS(Use.MEMBER, 3, 3 + POOL_PARTS),
-        RESPONSES(Use.MEMBER, 2, 2 + POOL_PARTS),
+        WATCHERS(Use.MEMBER, 2, 2 + LOAN_PARTS),
+        EVENTS(Use.MEMBER, 3, 39),
+        RESPONSES(Use.MEMBER, 2, 2 + LOAN_PARTS),
         GATEWAY_RESPONSES(Use.MEMBER, 2, 32),
         /// Applied changes that are not yet in the backend file.
         BACKEND_CHANGES(Use.APPLYING, 8, 32, 0, 512),
+        /// The key index, leases, users and roles, and the v2 store.
+        STATE(Use.MEMBER, 32, 32 + LOAN_PARTS),
 
         // Fixed: the parts, the floor in MiB, and the cap in MiB
-        /// The key index, leases, users and roles, and the v2 store.
-        STATE(Use.MEMBER, 64),
         /// The memtables of the key index, which are part of [#STATE].
         INDEX_CHANGES(Use.NESTED, 12, 0, 24),
         /// The block cache of the key index, which is part of [#STATE].
         INDEX_CACHE(Use.NESTED, 16, 0, 64),
-        /// The state in a received snapshot, which is loaded before it replaces the member's own.
-        RECEIVED_STATE(Use.INSTALLING, 64),
-        DELETED_KEYS(Use.APPLYING, 32),
+        /// The users, roles and v2 keys of a received snapshot, which are loaded before they replace the member's own.
+        RECEIVED_STATE(Use.INSTALLING, 48),
+        /// The changes of the transaction that is being applied.
+        TRANSACTION(Use.APPLYING, 16),
         /// The raft log while it is retained for a member that is receiving a snapshot.
         RETAINED_LOG(Use.APPLYING, 16, 0, 256),
         /// The entries since the last snapshot.
@@ -137,9 +144,14 @@ public record HeapPlan(long heapBytes) {
         return new HeapShare(guaranteedBytes(budget), bytes(budget));
     }
 
-    /// Returns a new pool, for one member or proxy.
+    /// Returns a new pool, for one member.
     public HeapPool newPool() {
         return new HeapPool(parts(POOL_PARTS));
+    }
+
+    /// Returns a new pool, for one proxy.
+    public HeapPool newProxyPool() {
+        return new HeapPool(parts(PROXY_POOL_PARTS));
     }
 
     /// Returns the most that the budgets of a member hold at once.
@@ -153,7 +165,7 @@ public record HeapPlan(long heapBytes) {
 
     /// Returns the most that the budgets of a proxy hold at once. [Budget#PROXY_WATCH] counts three times.
     long proxyBytes() {
-        return parts(POOL_PARTS) + sum(Use.SERVING) + sum(Use.PROXY) + 2 * bytes(Budget.PROXY_WATCH);
+        return parts(PROXY_POOL_PARTS) + sum(Use.SERVING) + sum(Use.PROXY) + 2 * bytes(Budget.PROXY_WATCH);
     }
 
     private long sum(Use use) {

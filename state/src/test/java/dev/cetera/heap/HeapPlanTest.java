@@ -48,10 +48,23 @@ class HeapPlanTest {
         }
     }
 
-    /// A smaller one would refuse writes to data that an earlier release accepted.
     @Test
-    void theStateHasAQuarterOfTheHeap() {
-        assertThat(new HeapPlan(2048 * MIB).bytes(Budget.STATE)).isEqualTo(512 * MIB);
+    void theKeyIndexFitsIntoTheGuaranteeOfTheState() {
+        var plan = new HeapPlan(HeapPlan.MIN_HEAP_BYTES);
+        assertThat(plan.bytes(Budget.INDEX_CHANGES) + plan.bytes(Budget.INDEX_CACHE))
+                .isLessThan(plan.guaranteedBytes(Budget.STATE));
+    }
+
+    @Test
+    void oneFullBudgetLeavesPartOfThePoolToTheOthers() {
+        var plan = new HeapPlan(HeapPlan.MIN_HEAP_BYTES);
+        for (var budget : Budget.values()) {
+            var pool = plan.newPool();
+            var connections = plan.newShare(Budget.CONNECTIONS);
+            pool.add(plan.newShare(budget), () -> Long.MAX_VALUE);
+            pool.add(connections, () -> 0);
+            assertThat(connections.limitBytes()).as("beside %s", budget).isGreaterThanOrEqualTo(14 * MIB);
+        }
     }
 
     @Test

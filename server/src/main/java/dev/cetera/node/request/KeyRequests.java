@@ -44,7 +44,7 @@ final class KeyRequests {
     private static final long DELETED_KEY_BYTES = 450;
 
     /// The maximum number of keys that one request may delete.
-    private static final long MAX_DELETED_KEYS = HeapPlan.CURRENT.bytes(Budget.DELETED_KEYS) / DELETED_KEY_BYTES;
+    private static final long MAX_DELETED_KEYS = HeapPlan.CURRENT.bytes(Budget.TRANSACTION) / DELETED_KEY_BYTES;
 
     /// A delete smaller than this fraction of the limit does not count toward the total of concurrent deletes.
     private static final long SMALL_DELETE_DIVISOR = 4096;
