@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Numbers without a width are varints. A branch element's position is above all entries of the previous child, and at
 /// most the first entry of its own.
+///
+/// A block with long keys is held in memory [abridged][#abridge]: with only the first bytes of each key.
 final class Block {
     static final int LEAF = 0;
     static final int BRANCH = 1;
@@ -27,8 +29,19 @@ final class Block {
     private final boolean leaf;
     private final int count;
     private final int prefixLength;
+    private final @Nullable Original original;
+
+    /// What an abridged block knows of the stored one.
+    ///
+    /// @param headBytes the length to which the keys are cut
+    private record Original(BlockPointer pointer, int headBytes, int[] keyLengths) {}
 
     Block(byte[] bytes) {
+        this(bytes, null);
+    }
+
+    private Block(byte[] bytes, @Nullable Original original) {
+        this.original = original;
         var in = new ByteReader(bytes, 0);
         this.bytes = bytes;
         this.leaf = in.fixed32() == LEAF;
@@ -50,6 +63,44 @@ final class Block {
             out.fixed32(version.checksum()).varint(version.bytes());
             out.varint(version.createRevision()).varint(version.version()).varint(version.lease());
         }
+    }
+
+    /// Returns this block with its keys cut to a length, or itself if none is longer.
+    ///
+    /// @param pointer the location of this block
+    Block abridge(BlockPointer pointer, int headBytes) {
+        var keyLengths = new int[count];
+        Arrays.setAll(keyLengths, this::keyLength);
+        if (Arrays.stream(keyLengths).allMatch(length -> length <= headBytes)) {
+            return this;
+        }
+        int prefix = Math.min(prefixLength, headBytes);
+        var out = new ByteWriter().fixed32(leaf ? LEAF : BRANCH).fixed32(count).fixed32(prefix);
+        out.bytes(bytes, HEADER_BYTES, prefix);
+        var elements = new ByteWriter();
+        for (int i = 0; i < count; i++) {
+            out.fixed32(HEADER_BYTES + prefix + count * Integer.BYTES + elements.size());
+            var in = element(i);
+            int length = (int) in.varint();
+            int suffix = in.skip(length);
+            int kept = Math.min(length, headBytes - prefix);
+            int end = i + 1 < count ? offset(i + 1) : bytes.length;
+            elements.varint(kept).bytes(bytes, suffix, kept).bytes(bytes, suffix + length, end - suffix - length);
+        }
+        out.bytes(elements.array(), 0, elements.size());
+        return new Block(Arrays.copyOf(out.array(), out.size()), new Original(pointer, headBytes, keyLengths));
+    }
+
+    /// Returns null if this block can be searched for a key of this length, and has all keys of at most that length in
+    /// full. Otherwise returns the location of the stored block.
+    @Nullable
+    BlockPointer originalFor(int keyLength) {
+        return original == null || keyLength < original.headBytes ? null : original.pointer;
+    }
+
+    /// Returns the size of the arrays in memory.
+    int heapBytes() {
+        return bytes.length + (original == null ? 0 : count * Integer.BYTES);
     }
 
     boolean isLeaf() {
@@ -117,6 +168,11 @@ final class Block {
         return comparePrefix(key) == 0 && compareSuffix(element(i), key) == 0;
     }
 
+    int keyLength(int i) {
+        return original == null ? prefixLength + (int) element(i).varint() : original.keyLengths[i];
+    }
+
+    /// Returns a key, or its first bytes if this block is abridged.
     byte[] key(int i) {
         var in = element(i);
         int length = (int) in.varint();
@@ -151,7 +207,7 @@ final class Block {
             in.varint();
             long flags = in.varint();
             long delta = ((flags & TOMBSTONE) != 0 ? 0L : 1L) - ((flags & WAS_LIVE) != 0 ? 1 : 0);
-            into.add(delta, delta * (prefixLength + length));
+            into.add(delta, delta * (original == null ? prefixLength + length : original.keyLengths[i]));
         }
     }
 
@@ -172,7 +228,11 @@ final class Block {
     }
 
     private ByteReader element(int i) {
-        return new ByteReader(bytes, (int) ByteReader.INT.get(bytes, HEADER_BYTES + prefixLength + i * Integer.BYTES));
+        return new ByteReader(bytes, offset(i));
+    }
+
+    private int offset(int i) {
+        return (int) ByteReader.INT.get(bytes, HEADER_BYTES + prefixLength + i * Integer.BYTES);
     }
 
     private ByteReader afterKey(int i) {

@@ -1,5 +1,6 @@
 package dev.cetera.index;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -8,7 +9,7 @@ import java.util.zip.CRC32C;
 /// Collects the elements of one [Block] in order, and encodes it. Reusable. Confined to one thread.
 final class BlockBuilder {
     private final int kind;
-    private final List<byte[]> keys = new ArrayList<>();
+    private final List<EntryKey> keys = new ArrayList<>();
 
     /// Everything after the key of each element. The next field has their end offsets.
     private final ByteWriter bodies = new ByteWriter();
@@ -31,14 +32,16 @@ final class BlockBuilder {
         return keys.size();
     }
 
-    /// Returns an upper bound on the size of the block with one more element.
-    long sizeWith(byte[] key, ByteWriter body) {
-        long saved = keys.isEmpty() ? 0 : (long) keys.size() * commonPrefix(keys.getFirst(), key);
-        return Block.HEADER_BYTES + plainBytes + elementBytes(key, body) - saved;
+    /// Returns whether one more element fits in this block, which must not be empty. A common prefix that alone exceeds
+    /// the size does not count, or else such keys would make a binary tree that repeats it in every block.
+    boolean fits(EntryKey key, ByteWriter body, int blockBytes) throws IOException {
+        int prefix = keys.getFirst().commonPrefix(key);
+        long saved = (keys.size() + (prefix > blockBytes ? 1L : 0)) * prefix;
+        return Block.HEADER_BYTES + plainBytes + elementBytes(key, body) - saved <= blockBytes;
     }
 
     /// Adds an element. The last four arguments summarize it, as in [BlockPointer].
-    void add(byte[] key, ByteWriter body, long keysDelta, long bytesDelta, long lowest, long highest) {
+    void add(EntryKey key, ByteWriter body, long keysDelta, long bytesDelta, long lowest, long highest) {
         if (keys.size() == bodyEnds.length) {
             bodyEnds = Arrays.copyOf(bodyEnds, 2 * bodyEnds.length);
         }
@@ -53,19 +56,19 @@ final class BlockBuilder {
     /// Appends the block, which must not be empty, and resets this builder.
     ///
     /// @param offset the block's position in its file
-    BlockPointer finish(ByteWriter out, long offset) {
+    BlockPointer finish(ByteWriter out, long offset) throws IOException {
         int start = out.size();
-        int prefix = commonPrefix(keys.getFirst(), keys.getLast());
-        out.fixed32(kind).fixed32(keys.size()).fixed32(prefix).bytes(keys.getFirst(), 0, prefix);
+        int prefix = keys.getFirst().commonPrefix(keys.getLast());
+        out.fixed32(kind).fixed32(keys.size()).fixed32(prefix).bytes(keys.getFirst().bytes(), 0, prefix);
         int elementAt = Block.HEADER_BYTES + prefix + keys.size() * Integer.BYTES;
         for (int i = 0; i < keys.size(); i++) {
-            int suffix = keys.get(i).length - prefix;
+            int suffix = keys.get(i).length() - prefix;
             out.fixed32(elementAt);
             elementAt += ByteWriter.varintSize(suffix) + suffix + bodyEnds[i] - bodyStart(i);
         }
         for (int i = 0; i < keys.size(); i++) {
-            int suffix = keys.get(i).length - prefix;
-            out.varint(suffix).bytes(keys.get(i), prefix, suffix);
+            int suffix = keys.get(i).length() - prefix;
+            out.varint(suffix).bytes(keys.get(i).bytes(), prefix, suffix);
             out.bytes(bodies.array(), bodyStart(i), bodyEnds[i] - bodyStart(i));
         }
         int length = out.size() - start;
@@ -90,12 +93,7 @@ final class BlockBuilder {
         return i == 0 ? 0 : bodyEnds[i - 1];
     }
 
-    private static int elementBytes(byte[] key, ByteWriter body) {
-        return Integer.BYTES + ByteWriter.varintSize(key.length) + key.length + body.size();
-    }
-
-    static int commonPrefix(byte[] one, byte[] other) {
-        int mismatch = Arrays.mismatch(one, other);
-        return mismatch < 0 ? one.length : mismatch;
+    private static int elementBytes(EntryKey key, ByteWriter body) {
+        return Integer.BYTES + ByteWriter.varintSize(key.length()) + key.length() + body.size();
     }
 }

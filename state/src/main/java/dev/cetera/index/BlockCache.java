@@ -33,9 +33,9 @@ final class BlockCache {
         return null;
     }
 
-    /// Adds a block, unless very long keys make it larger than the block size.
+    /// Adds a block, unless it is larger than the block size.
     void put(Run run, BlockPointer pointer, Block block) {
-        if (pointer.length() > maxBlockBytes) {
+        if (block.heapBytes() > maxBlockBytes) {
             return;
         }
         int first = firstSlot(run, pointer.offset());

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Iterates over entries in index order. Confined to one thread at a time.
 abstract class EntryCursor {
-    private byte[] key = {};
+    private EntryKey key = EntryKey.EMPTY;
     private @Nullable KeyVersion version;
 
     /// Moves to the first entry at or after a position.
@@ -25,7 +25,7 @@ abstract class EntryCursor {
         return version != null;
     }
 
-    final byte[] key() {
+    final EntryKey key() {
         return key;
     }
 
@@ -34,15 +34,15 @@ abstract class EntryCursor {
     }
 
     /// Returns whether the cursor is on an entry that precedes a position.
-    final boolean isBefore(byte[] target, long main, int sub) {
+    final boolean isBefore(EntryKey target, long main, int sub) throws IOException {
         if (version == null) {
             return false;
         }
-        int order = Arrays.compareUnsigned(key, target);
-        return order != 0 ? order < 0 : KeyVersion.order(version.main(), version.sub(), main, sub) < 0;
+        int order = key.compare(target);
+        return order != 0 ? order < 0 : version.isAfter(main, sub);
     }
 
-    final void moveTo(byte[] newKey, KeyVersion newVersion) {
+    final void moveTo(EntryKey newKey, KeyVersion newVersion) {
         key = newKey;
         version = newVersion;
     }

@@ -138,7 +138,7 @@ public final class IndexDirectory {
             this.writer = new RunWriter(file, limits.blockBytes());
         }
 
-        void add(byte[] key, KeyVersion version) throws IOException {
+        void add(EntryKey key, KeyVersion version) throws IOException {
             writer.add(key, version);
         }
 

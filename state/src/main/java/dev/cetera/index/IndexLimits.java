@@ -7,7 +7,7 @@ import dev.cetera.heap.HeapPlan.Budget;
 ///
 /// @param fanout the maximum number of keys or children in a node of a memtable
 /// @param memTableBytes the size at which a memtable is written to a file; it bounds the work of a restart
-/// @param blockBytes the size of a block in a file, unless one or two keys exceed it
+/// @param blockBytes the size of a block in a file, unless one or two keys or their common prefix exceed it
 /// @param mergedEntries the number of entries that one step of a merge reads
 /// @param scannedTombstones the number of consecutive deleted keys after which a scan tries to skip ahead
 public record IndexLimits(

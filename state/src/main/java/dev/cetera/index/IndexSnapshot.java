@@ -1,5 +1,6 @@
 package dev.cetera.index;
 
+import java.util.List;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -87,24 +88,38 @@ public final class IndexSnapshot {
 
     /// Returns a cursor over the keys in `[first, end)` that are live at a revision.
     public KeyCursor live(byte[] first, byte[] end, long at) {
+        return live(first, end, at, Integer.MAX_VALUE);
+    }
+
+    /// Like [#live(byte[],byte[],long)], but sees the changes of revision `at` only up to a sub revision.
+    public KeyCursor live(byte[] first, byte[] end, long at, int lastSub) {
+        return new KeyCursor(this, new MergingCursor(layers(-1, at)), first, end, at, lastSub, skipAfter(at, lastSub));
+    }
+
+    /// Like [#live(byte[],byte[],long,int)], in descending order.
+    public DescendingKeyCursor liveDescending(byte[] first, byte[] end, long at, int lastSub) {
+        return new DescendingKeyCursor(this, layers(-1, at), first, end, at, lastSub, skipAfter(at, lastSub));
+    }
+
+    /// Skipping relies on counts, which cover whole revisions and are cheap only at the newest one.
+    private int skipAfter(long at, int lastSub) {
         long newest = Math.max(active.maxRevision(), older.length == 0 ? -1 : older[0].maxRevision());
-        // Skipping relies on counts, which are cheap only at the newest revision.
-        int skipAfter = at >= newest ? limits.scannedTombstones() : Integer.MAX_VALUE;
-        return new KeyCursor(this, entries(-1, at), first, end, at, skipAfter);
+        return at >= newest && lastSub == Integer.MAX_VALUE ? limits.scannedTombstones() : Integer.MAX_VALUE;
     }
 
     /// Returns a cursor over the newest versions of the keys in `[first, end)`, including tombstones. It has at least
     /// the keys that changed at or after revision `since`.
     public KeyCursor changedSince(byte[] first, byte[] end, long since) {
-        return new KeyCursor(this, entries(since, Long.MAX_VALUE), first, end, Long.MAX_VALUE, KeyCursor.ALL_KEYS);
+        var entries = new MergingCursor(layers(since, Long.MAX_VALUE));
+        return new KeyCursor(this, entries, first, end, Long.MAX_VALUE, Integer.MAX_VALUE, KeyCursor.ALL_KEYS);
     }
 
-    /// Returns a cursor over the layers that have revisions in `[lowest, highest]`.
-    private MergingCursor entries(long lowest, long highest) {
+    /// Returns the layers that have revisions in `[lowest, highest]`, newest first.
+    private List<Layer> layers(long lowest, long highest) {
         var layers = new ArrayList<Layer>(older.length + 1);
         layers.add(active);
         layers.addAll(Arrays.asList(older));
         layers.removeIf(layer -> layer.maxRevision() < lowest || layer.minRevision() > highest);
-        return new MergingCursor(layers);
+        return layers;
     }
 }

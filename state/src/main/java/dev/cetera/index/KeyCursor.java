@@ -12,18 +12,21 @@ public final class KeyCursor {
     private final IndexSnapshot snapshot;
     private final MergingCursor entries;
     private final byte[] first;
-    private final byte[] end;
+    private final EntryKey end;
     private final long at;
+    private final int lastSub;
     private final int skipAfter;
     private boolean started;
 
+    /// @param lastSub the last sub revision of `at` that it sees
     /// @param skipAfter the number of consecutive deleted keys after which it tries to skip ahead
-    KeyCursor(IndexSnapshot snapshot, MergingCursor entries, byte[] first, byte[] end, long at, int skipAfter) {
+    KeyCursor(IndexSnapshot snapshot, MergingCursor entries, byte[] first, byte[] end, long at, int lastSub, int skipAfter) {
         this.snapshot = snapshot;
         this.entries = entries;
         this.first = first;
-        this.end = end;
+        this.end = EntryKey.of(end);
         this.at = at;
+        this.lastSub = lastSub;
         this.skipAfter = skipAfter;
     }
 
@@ -36,8 +39,8 @@ public final class KeyCursor {
             skipKey();
         }
         for (int deleted = 0; isInRange(); ) {
-            if (entries.version().main() > at) {
-                entries.advance(entries.key(), at, Integer.MAX_VALUE);
+            if (entries.version().isAfter(at, lastSub)) {
+                entries.advance(entries.key(), at, lastSub);
             } else if (!entries.version().tombstone() || skipAfter == ALL_KEYS) {
                 return true;
             } else if (++deleted % skipAfter != 0 || !skipDeletedPrefix()) {
@@ -48,16 +51,20 @@ public final class KeyCursor {
     }
 
     /// Returns the current key, which the caller must not modify.
-    public byte[] key() {
-        return entries.key();
+    public byte[] key() throws IOException {
+        return entries.key().bytes();
+    }
+
+    public int keyLength() {
+        return entries.key().length();
     }
 
     public KeyVersion version() {
         return entries.version();
     }
 
-    private boolean isInRange() {
-        return entries.isValid() && Arrays.compareUnsigned(entries.key(), end) < 0;
+    private boolean isInRange() throws IOException {
+        return entries.isValid() && entries.key().compare(end) < 0;
     }
 
     private void skipKey() throws IOException {
@@ -71,7 +78,7 @@ public final class KeyCursor {
     ///
     /// @return false if there is no such prefix
     private boolean skipDeletedPrefix() throws IOException {
-        var key = entries.key();
+        var key = key();
         int low = 0;
         int high = key.length + 1;
         while (low < high) {
@@ -85,19 +92,19 @@ public final class KeyCursor {
         if (high > key.length) {
             return false;
         }
-        entries.advance(endOfPrefix(key, high), Long.MAX_VALUE, Integer.MAX_VALUE);
+        entries.advance(EntryKey.of(endOfPrefix(key, high)), Long.MAX_VALUE, Integer.MAX_VALUE);
         return true;
     }
 
     /// Returns the first key after all those that share the first `length` bytes, but at most the end of the range.
-    private byte[] endOfPrefix(byte[] key, int length) {
+    private byte[] endOfPrefix(byte[] key, int length) throws IOException {
         for (int i = length - 1; i >= 0; i--) {
             if (key[i] != (byte) 0xff) {
                 var after = Arrays.copyOf(key, i + 1);
                 after[i]++;
-                return Arrays.compareUnsigned(after, end) < 0 ? after : end;
+                return Arrays.compareUnsigned(after, end.bytes()) < 0 ? after : end.bytes();
             }
         }
-        return end;
+        return end.bytes();
     }
 }

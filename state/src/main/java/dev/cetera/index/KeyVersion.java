@@ -26,6 +26,10 @@ public record KeyVersion(
         return main == otherMain && sub == otherSub;
     }
 
+    boolean isAfter(long otherMain, int otherSub) {
+        return order(main, sub, otherMain, otherSub) < 0;
+    }
+
     /// Returns the change in the number of live keys: 1, 0 or -1.
     int delta() {
         return (tombstone ? 0 : 1) - (wasLive ? 1 : 0);

@@ -20,5 +20,5 @@ interface Layer {
     void count(byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) throws IOException;
 
     /// Returns a cursor, which has no position before its first seek.
-    EntryCursor cursor();
+    LayerCursor cursor();
 }

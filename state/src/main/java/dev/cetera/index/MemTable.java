@@ -180,12 +180,12 @@ final class MemTable {
         }
 
         @Override
-        public EntryCursor cursor() {
+        public LayerCursor cursor() {
             return new Cursor(top);
         }
     }
 
-    private static final class Cursor extends EntryCursor {
+    private static final class Cursor extends LayerCursor {
         private record Step(Branch branch, int child) {}
 
         private final Node top;
@@ -216,13 +216,50 @@ final class MemTable {
             moveToList(list == null ? null : list.older);
         }
 
+        @Override
+        void seekBefore(byte[] end) {
+            path.clear();
+            descend(top, end);
+            int found = keys.search(end);
+            position = found >= 0 ? found : ~found;
+            previousKey();
+        }
+
+        @Override
+        void previousKey() {
+            position--;
+            while (position < 0 && !path.isEmpty()) {
+                var last = path.removeLast();
+                if (last.child > 0) {
+                    path.add(new Step(last.branch, last.child - 1));
+                    descendToLast(last.branch.children[last.child - 1]);
+                }
+            }
+            if (position < 0) {
+                invalidate();
+            } else {
+                moveToList(lists[position]);
+            }
+        }
+
+        /// Descends to the last key of a subtree.
+        private void descendToLast(Node from) {
+            var node = from;
+            while (node instanceof Branch branch) {
+                path.add(new Step(branch, branch.children.length - 1));
+                node = branch.children[branch.children.length - 1];
+            }
+            descend(node, null);
+            position = lists.length - 1;
+        }
+
         /// Moves to the head of a list of the current key, or to the next key if the list is null.
         private void moveToList(@Nullable VersionList rest) {
             list = rest == null ? nextKey() : rest;
             if (list == null) {
                 invalidate();
             } else {
-                moveTo(keys.get(position), list.version);
+                moveTo(EntryKey.of(keys.get(position)), list.version);
             }
         }
 

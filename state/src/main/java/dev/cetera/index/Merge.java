@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// so that the deltas still add up. A tombstone below that revision is dropped as well, unless it hides a live version
 /// in an older run.
 final class Merge {
+    /// A key counts as one more entry for each this many bytes, so that long keys do not prolong a step.
+    private static final int KEY_BYTES_PER_ENTRY = 256;
+
     private final MergingCursor entries;
     private final IndexDirectory.NewRun output;
     private final long purgedRevision;
@@ -20,7 +23,7 @@ final class Merge {
     /// The newest entry at or below the purged revision, until all older ones of its key have been read.
     private @Nullable KeyVersion held;
 
-    private byte[] heldKey = {};
+    private EntryKey heldKey = EntryKey.EMPTY;
 
     Merge(List<? extends Layer> inputs, IndexDirectory.NewRun output, long purgedRevision) {
         this.entries = new MergingCursor(inputs);
@@ -35,6 +38,7 @@ final class Merge {
             started = true;
         }
         for (long i = 0; i < most && entries.isValid(); i++) {
+            i += entries.key().length() / KEY_BYTES_PER_ENTRY;
             copy(entries.key(), entries.version());
             entries.next();
         }
@@ -45,8 +49,8 @@ final class Merge {
         return true;
     }
 
-    private void copy(byte[] key, KeyVersion version) throws IOException {
-        if (held != null && Arrays.equals(key, heldKey)) {
+    private void copy(EntryKey key, KeyVersion version) throws IOException {
+        if (held != null && key.isSameAs(heldKey)) {
             held = held.withWasLive(version.wasLive());
             return;
         }

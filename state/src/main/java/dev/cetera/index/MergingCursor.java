@@ -35,14 +35,14 @@ final class MergingCursor extends EntryCursor {
     }
 
     /// Like [#seek], but only moves forward, and is cheap for a short distance.
-    void advance(byte[] target, long main, int sub) throws IOException {
+    void advance(EntryKey target, long main, int sub) throws IOException {
         while (isBefore(target, main, sub)) {
             var cursor = cursors[0];
             for (int steps = 0; cursor.isBefore(target, main, sub); steps++) {
                 if (steps < STEPS_BEFORE_SEEK) {
                     cursor.next();
                 } else {
-                    cursor.seek(target, main, sub);
+                    cursor.seek(target.bytes(), main, sub);
                 }
             }
             reorder(0);
@@ -51,7 +51,7 @@ final class MergingCursor extends EntryCursor {
     }
 
     /// Moves the cursor at `from` to its place among the following ones, which are sorted.
-    private void reorder(int from) {
+    private void reorder(int from) throws IOException {
         var moved = cursors[from];
         int at = from;
         while (at + 1 < cursors.length && precedes(cursors[at + 1], moved)) {
@@ -61,7 +61,7 @@ final class MergingCursor extends EntryCursor {
         cursors[at] = moved;
     }
 
-    private static boolean precedes(EntryCursor one, EntryCursor other) {
+    private static boolean precedes(EntryCursor one, EntryCursor other) throws IOException {
         return other.isValid()
                 ? one.isBefore(
                         other.key(), other.version().main(), other.version().sub())

@@ -12,7 +12,15 @@ import org.jspecify.annotations.Nullable;
 
 /// An immutable file of entries: a B-tree of [Block]s, followed by a [Footer]. Every block is verified when it is read
 /// from the file. Thread-safe. The file is closed when its reference count drops to zero.
+///
+/// Long keys make blocks larger than the block size. The cache, cursors and the root hold only the abridged form of
+/// such a block, and the stored one is read again for each search or comparison that needs it.
 final class Run implements Layer {
+    /// An abridged key has this fraction of the block size, so that an abridged branch fits in the cache.
+    private static final int HEAD_DIVISOR = 4;
+
+    /// The number of a key's entries that a cursor steps back over before it seeks.
+    private static final int STEPS_BEFORE_SEEK = 8;
     private final IndexDirectory directory;
     private final long number;
     private final DiskFile file;
@@ -26,7 +34,7 @@ final class Run implements Layer {
         this.number = number;
         this.file = file;
         this.footer = footer;
-        this.root = root;
+        this.root = abridged(root, footer.root());
     }
 
     /// Reads a block, or returns null if it is unreadable or its checksum is wrong.
@@ -76,6 +84,7 @@ final class Run implements Layer {
 
     private boolean isIntact(BlockPointer pointer) throws IOException {
         var block = read(file, pointer);
+        block = block == null ? null : abridged(block, pointer);
         for (int i = 0; block != null && !block.isLeaf() && i < block.count(); i++) {
             if (!isIntact(block.child(i))) {
                 return false;
@@ -88,10 +97,7 @@ final class Run implements Layer {
     private Block block(BlockPointer pointer, boolean retain) throws IOException {
         var block = directory.cache().get(this, pointer.offset());
         if (block == null) {
-            block = read(file, pointer);
-            if (block == null) {
-                throw directory.damaged(file.path(), pointer.offset());
-            }
+            block = abridged(stored(pointer), pointer);
             if (retain) {
                 directory.cache().put(this, pointer, block);
             }
@@ -99,15 +105,41 @@ final class Run implements Layer {
         return block;
     }
 
+    private Block stored(BlockPointer pointer) throws IOException {
+        var block = read(file, pointer);
+        if (block == null) {
+            throw directory.damaged(file.path(), pointer.offset());
+        }
+        return block;
+    }
+
+    private Block abridged(Block block, BlockPointer pointer) {
+        int blockBytes = directory.limits().blockBytes();
+        return pointer.length() <= blockBytes ? block : block.abridge(pointer, blockBytes / HEAD_DIVISOR);
+    }
+
+    /// Returns the form of a block that can be searched for a key. The caller must not retain it.
+    private Block searchable(Block block, byte[] key) throws IOException {
+        var original = block.originalFor(key.length);
+        return original == null ? block : stored(original);
+    }
+
+    private EntryKey key(Block block, int i) {
+        var head = block.key(i);
+        int length = block.keyLength(i);
+        var original = length == head.length ? null : block.originalFor(length);
+        return original == null ? EntryKey.of(head) : new EntryKey(head, length, () -> stored(original).key(i));
+    }
+
     @Override
     public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
-        var block = root;
+        var block = searchable(root, key);
         while (!block.isLeaf()) {
             var child = block.childWith(block.childFor(key, main, sub), key);
             if (child == null) {
                 return null;
             }
-            block = block(child, true);
+            block = searchable(block(child, true), key);
         }
         int i = block.ceiling(key, main, sub);
         if (i < block.count()) {
@@ -119,7 +151,7 @@ final class Run implements Layer {
         // The key's older revisions may continue in the next leaf.
         var cursor = new Cursor();
         cursor.seek(key, main, sub);
-        return cursor.isValid() && Arrays.equals(cursor.key(), key) ? cursor.version() : null;
+        return cursor.isValid() && cursor.key().isSameAs(EntryKey.of(key)) ? cursor.version() : null;
     }
 
     @Override
@@ -134,14 +166,14 @@ final class Run implements Layer {
     private void count(Block block, byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into)
             throws IOException {
         if (block.isLeaf()) {
-            int stop = end == null ? block.count() : block.ceiling(end, Long.MAX_VALUE, Integer.MAX_VALUE);
-            for (int i = first == null ? 0 : block.ceiling(first, Long.MAX_VALUE, Integer.MAX_VALUE); i < stop; i++) {
+            int stop = end == null ? block.count() : position(block, end);
+            for (int i = first == null ? 0 : position(block, first); i < stop; i++) {
                 block.count(i, at, into);
             }
             return;
         }
-        int start = first == null ? 0 : block.childFor(first, Long.MAX_VALUE, Integer.MAX_VALUE);
-        int stop = end == null ? block.count() - 1 : block.childFor(end, Long.MAX_VALUE, Integer.MAX_VALUE);
+        int start = first == null ? 0 : position(block, first);
+        int stop = end == null ? block.count() - 1 : position(block, end);
         for (int i = start; i <= stop; i++) {
             var child = block.child(i);
             var childFirst = i == start ? first : null;
@@ -155,8 +187,18 @@ final class Run implements Layer {
         }
     }
 
+    private int position(Block block, byte[] key) throws IOException {
+        return position(block, key, Long.MAX_VALUE, Integer.MAX_VALUE);
+    }
+
+    /// Returns a leaf's first element at or after a position, or the child of a branch that contains the position.
+    private int position(Block block, byte[] key, long main, int sub) throws IOException {
+        var searched = searchable(block, key);
+        return block.isLeaf() ? searched.ceiling(key, main, sub) : searched.childFor(key, main, sub);
+    }
+
     @Override
-    public EntryCursor cursor() {
+    public LayerCursor cursor() {
         return new Cursor();
     }
 
@@ -178,21 +220,71 @@ final class Run implements Layer {
         return refCount.get() == 0;
     }
 
-    private final class Cursor extends EntryCursor {
+    private final class Cursor extends LayerCursor {
         /// The blocks from the root to the current leaf, and the position in each.
         private Block[] path = {root};
 
         private int[] positions = {0};
 
+        /// In a backward scan, the key of the entry at the position, which precedes the current key; null at the start.
+        private @Nullable EntryKey earlier;
+
         @Override
         void seek(byte[] target, long main, int sub) throws IOException {
-            int depth = 0;
-            while (!path[depth].isLeaf()) {
-                positions[depth] = path[depth].childFor(target, main, sub);
-                descend(depth++, true);
-            }
-            positions[depth] = path[depth].ceiling(target, main, sub);
+            descendTo(target, main, sub);
             load();
+        }
+
+        private void descendTo(byte[] target, long main, int sub) throws IOException {
+            for (int depth = 0; ; depth++) {
+                positions[depth] = position(path[depth], target, main, sub);
+                if (path[depth].isLeaf()) {
+                    return;
+                }
+                descend(depth, true);
+            }
+        }
+
+        @Override
+        void seekBefore(byte[] end) throws IOException {
+            descendTo(end, Long.MAX_VALUE, Integer.MAX_VALUE);
+            stepBack();
+            previousKey();
+        }
+
+        @Override
+        void previousKey() throws IOException {
+            var key = earlier;
+            if (key == null) {
+                invalidate();
+                return;
+            }
+            int steps = 0;
+            do {
+                if (++steps > STEPS_BEFORE_SEEK) {
+                    seek(key.bytes());
+                }
+                moveTo(key, path[path.length - 1].version(positions[path.length - 1]));
+                stepBack();
+            } while (earlier != null && earlier.isSameAs(key));
+        }
+
+        /// Moves the position to the previous entry.
+        private void stepBack() throws IOException {
+            int leaf = path.length - 1;
+            int depth = leaf;
+            while (positions[depth] == 0) {
+                if (depth-- == 0) {
+                    earlier = null;
+                    return;
+                }
+            }
+            positions[depth]--;
+            while (depth < leaf) {
+                descend(depth++, false);
+                positions[depth] = path[depth].count() - 1;
+            }
+            earlier = Run.this.key(path[leaf], positions[leaf]);
         }
 
         @Override
@@ -215,7 +307,7 @@ final class Run implements Layer {
             while (depth < leaf) {
                 descend(depth++, false);
             }
-            moveTo(path[leaf].key(positions[leaf]), path[leaf].version(positions[leaf]));
+            moveTo(Run.this.key(path[leaf], positions[leaf]), path[leaf].version(positions[leaf]));
         }
 
         private void descend(int depth, boolean retain) throws IOException {

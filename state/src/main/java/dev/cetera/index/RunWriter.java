@@ -17,12 +17,12 @@ final class RunWriter {
     private static final long SYNC_BYTES = 4 << 20;
 
     /// A position in index order.
-    private record Separator(byte[] key, long main, int sub) {}
+    private record Separator(EntryKey key, long main, int sub) {}
 
     /// The open block of one level of the tree.
     private static final class Level {
         final BlockBuilder builder;
-        Separator separator = new Separator(new byte[0], Long.MAX_VALUE, Integer.MAX_VALUE);
+        Separator separator = new Separator(EntryKey.EMPTY, Long.MAX_VALUE, Integer.MAX_VALUE);
 
         Level(int kind) {
             builder = new BlockBuilder(kind);
@@ -32,14 +32,14 @@ final class RunWriter {
     private final DiskFile file;
     private final int blockBytes;
     private final List<Level> levels = new ArrayList<>(List.of(new Level(Block.LEAF)));
-    private final ByteWriter buffer = new ByteWriter();
+    private ByteWriter buffer = new ByteWriter();
     private final ByteWriter body = new ByteWriter();
 
     /// The hashes of the distinct keys in the open leaf.
     private int[] hashes = new int[64];
 
     private int hashCount;
-    private byte[] lastKey = {};
+    private EntryKey lastKey = EntryKey.EMPTY;
     private long entries;
     private long written;
     private long synced;
@@ -49,13 +49,13 @@ final class RunWriter {
         this.blockBytes = blockBytes;
     }
 
-    /// Adds the next entry. The key must not be modified afterward.
-    void add(byte[] key, KeyVersion version) throws IOException {
+    /// Adds the next entry. The key must stay readable until the run is finished.
+    void add(EntryKey key, KeyVersion version) throws IOException {
         var leaf = levels.getFirst();
         body.clear();
         Block.encodeVersion(body, version);
-        boolean sameKey = entries > 0 && Arrays.equals(key, lastKey);
-        if (leaf.builder.count() > 0 && leaf.builder.sizeWith(key, body) > blockBytes) {
+        boolean sameKey = entries > 0 && key.isSameAs(lastKey);
+        if (leaf.builder.count() > 0 && !leaf.builder.fits(key, body, blockBytes)) {
             finishBlock(0);
         }
         if (leaf.builder.count() == 0) {
@@ -65,18 +65,18 @@ final class RunWriter {
             if (hashCount == hashes.length) {
                 hashes = Arrays.copyOf(hashes, 2 * hashCount);
             }
-            hashes[hashCount++] = BloomFilter.hash(key);
+            hashes[hashCount++] = BloomFilter.hash(key.bytes());
         }
         int delta = version.delta();
-        leaf.builder.add(key, body, delta, (long) delta * key.length, version.main(), version.main());
+        leaf.builder.add(key, body, delta, (long) delta * key.length(), version.main(), version.main());
         lastKey = key;
         entries++;
     }
 
     /// Returns the shortest position that is above the previous key and at most `key`.
-    private Separator shortestSeparator(byte[] key) {
-        int length = Math.min(key.length, BlockBuilder.commonPrefix(lastKey, key) + 1);
-        return new Separator(Arrays.copyOf(key, length), Long.MAX_VALUE, Integer.MAX_VALUE);
+    private Separator shortestSeparator(EntryKey key) throws IOException {
+        int length = Math.min(key.length(), lastKey.commonPrefix(key) + 1);
+        return new Separator(key.prefix(length), Long.MAX_VALUE, Integer.MAX_VALUE);
     }
 
     /// Writes the open block of a level and adds it to the level above.
@@ -95,7 +95,7 @@ final class RunWriter {
             levels.add(new Level(Block.BRANCH));
         }
         var parent = levels.get(height + 1);
-        if (parent.builder.count() > 1 && parent.builder.sizeWith(level.separator.key, element) > blockBytes) {
+        if (parent.builder.count() > 1 && !parent.builder.fits(level.separator.key, element, blockBytes)) {
             finishBlock(height + 1);
         }
         if (parent.builder.count() == 0) {
@@ -126,6 +126,9 @@ final class RunWriter {
         file.write(ByteBuffer.wrap(buffer.array(), 0, buffer.size()), written);
         written += buffer.size();
         buffer.clear();
+        if (buffer.array().length > 4 * BUFFER_BYTES) {
+            buffer = new ByteWriter(); // a long key has enlarged it
+        }
     }
 
     /// Completes and syncs the file. Returns null, without writing anything, if no entry was added.

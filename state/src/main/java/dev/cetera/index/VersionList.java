@@ -44,6 +44,6 @@ final class VersionList {
     }
 
     private boolean isAfter(long main, int sub) {
-        return KeyVersion.order(version.main(), version.sub(), main, sub) < 0;
+        return version.isAfter(main, sub);
     }
 }

@@ -72,12 +72,12 @@ public final class KeySizes {
             return cursor.next();
         }
 
-        public byte[] key() {
+        public byte[] key() throws IOException {
             return IndexKeys.strip(cursor.key(), IndexKeys.KEY_PREFIX_BYTES);
         }
 
         public long size() {
-            return KeySizes.size(cursor.key().length - IndexKeys.KEY_PREFIX_BYTES, cursor.version());
+            return KeySizes.size(cursor.keyLength() - IndexKeys.KEY_PREFIX_BYTES, cursor.version());
         }
 
         @Override

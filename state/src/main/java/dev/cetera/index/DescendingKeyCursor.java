@@ -1,0 +1,125 @@
+package dev.cetera.index;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Iterates backward over the keys of a range that are live at a revision. Confined to one thread at a time. Its
+/// [IndexSnapshot] must stay retained.
+public final class DescendingKeyCursor {
+    private final IndexSnapshot snapshot;
+
+    /// Newest first.
+    private final List<Layer> layers;
+
+    /// For each layer, the last key that has not been visited.
+    private final LayerCursor[] cursors;
+
+    /// For each layer, whether its cursor is on the key being visited.
+    private final boolean[] onKey;
+
+    private final EntryKey first;
+    private final byte[] end;
+    private final long at;
+    private final int lastSub;
+    private final int skipAfter;
+    private boolean started;
+    private @Nullable KeyVersion version;
+
+    /// See [KeyCursor] for the arguments.
+    DescendingKeyCursor(
+            IndexSnapshot snapshot, List<Layer> layers, byte[] first, byte[] end, long at, int lastSub, int skipAfter) {
+        this.snapshot = snapshot;
+        this.layers = layers;
+        this.cursors = layers.stream().map(Layer::cursor).toArray(LayerCursor[]::new);
+        this.onKey = new boolean[cursors.length];
+        this.first = EntryKey.of(first);
+        this.end = end;
+        this.at = at;
+        this.lastSub = lastSub;
+        this.skipAfter = skipAfter;
+    }
+
+    /// Moves to the last or previous key. Returns false at the start of the range.
+    public boolean next() throws IOException {
+        if (!started) {
+            started = true;
+            seekBefore(end);
+        }
+        for (int deleted = 1; ; deleted++) {
+            var key = lastKey();
+            if (key == null || key.compare(first) < 0) {
+                return false;
+            }
+            version = visit(key);
+            if (version != null && !version.tombstone()) {
+                return true;
+            }
+            if (deleted % skipAfter == 0) {
+                skipDeletedPrefix(key.bytes());
+            }
+        }
+    }
+
+    public KeyVersion version() {
+        return Objects.requireNonNull(version);
+    }
+
+    private void seekBefore(byte[] key) throws IOException {
+        for (var cursor : cursors) {
+            cursor.seekBefore(key);
+        }
+    }
+
+    /// Returns the greatest key of any cursor, or null if all are exhausted, and marks the cursors that are on it.
+    private @Nullable EntryKey lastKey() throws IOException {
+        EntryKey last = null;
+        for (int i = 0; i < cursors.length; i++) {
+            int order = !cursors[i].isValid() ? -1 : last == null ? 1 : cursors[i].key().compare(last);
+            if (order > 0) {
+                last = cursors[i].key();
+                Arrays.fill(onKey, 0, i, false);
+            }
+            onKey[i] = order >= 0;
+        }
+        return last;
+    }
+
+    /// Moves the marked cursors past their key, and returns its version at the revision, or null if it has none.
+    private @Nullable KeyVersion visit(EntryKey key) throws IOException {
+        KeyVersion found = null;
+        for (int i = 0; i < cursors.length; i++) {
+            if (onKey[i]) {
+                if (found == null) {
+                    var newest = cursors[i].version();
+                    found = newest.isAfter(at, lastSub) ? layers.get(i).floor(key.bytes(), at, lastSub) : newest;
+                }
+                cursors[i].previousKey();
+            }
+        }
+        return found;
+    }
+
+    /// Finds the shortest prefix of a key under which no earlier key is live, and moves before it.
+    private void skipDeletedPrefix(byte[] key) throws IOException {
+        int low = 0;
+        int high = key.length;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (snapshot.count(startOfPrefix(key, middle), key, at).keys() == 0) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        seekBefore(startOfPrefix(key, high));
+    }
+
+    /// Returns the first `length` bytes of a key, but at least the start of the range.
+    private byte[] startOfPrefix(byte[] key, int length) throws IOException {
+        var prefix = Arrays.copyOf(key, length);
+        return Arrays.compareUnsigned(prefix, first.bytes()) > 0 ? prefix : first.bytes();
+    }
+}
