@@ -1,5 +1,6 @@
 package dev.cetera.http.json;
 
+import java.util.ArrayDeque;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -13,11 +14,26 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /// Transcodes an encoded protobuf message to JSON incrementally, writing exactly the fields on the wire, in wire order.
-/// No message object is built, so a response of any size needs only the memory of its largest field (for a transaction,
-/// a whole range). The input may arrive in chunks that are split between fields. Confined to one thread.
+/// No message object is built, so a response of any size needs only the memory of its largest key-value. The input may
+/// arrive in chunks that are split between the fields of a message at any depth. Confined to one thread.
 final class JsonMessageWriter {
-    private final Fields fields;
+    /// A longer nested message is written field by field, so that the caller can pause in between.
+    private static final int WHOLE_MESSAGE_BYTES = 64 << 10;
+
+    /// A message whose closing brace has not been written.
+    ///
+    /// @param end its end in the input
+    private record OpenMessage(Fields fields, long end) {}
+
+    /// The innermost first.
+    private final ArrayDeque<OpenMessage> open = new ArrayDeque<>();
+
     private CodedInputStream in;
+    private int chunkBytes;
+
+    /// The position of the current chunk in the input.
+    private long chunkStart;
+
     private boolean complete;
     private boolean begun;
     private boolean finished;
@@ -27,7 +43,8 @@ final class JsonMessageWriter {
     /// @param first the first chunk of the message, encoded as the services do: fields in order, without duplicates
     ///     or default values
     JsonMessageWriter(Descriptor type, byte[] first) {
-        fields = new Fields(type);
+        open.push(new OpenMessage(new Fields(type), Long.MAX_VALUE));
+        chunkBytes = first.length;
         in = newInput(first);
     }
 
@@ -42,6 +59,8 @@ final class JsonMessageWriter {
         if (!isWaiting()) {
             throw new IllegalStateException("the previous chunk has not been written yet");
         }
+        chunkStart += chunkBytes;
+        chunkBytes = part.length;
         in = newInput(part);
     }
 
@@ -71,9 +90,30 @@ final class JsonMessageWriter {
     void writeNext(ByteBuf out) {
         begun = true;
         try {
-            finished = !fields.writeNext(in, out);
+            var message = open.element();
+            var field = position() == message.end ? null : message.fields.beginField(in, out);
+            if (field == null) {
+                open.pop().fields.end(out);
+                finished = open.isEmpty();
+            } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
+                beginMessage(field.getMessageType(), in.readRawVarint32(), out);
+            } else {
+                value(field, in, out);
+            }
         } catch (IOException broken) {
             throw new UncheckedIOException("cannot parse the service's response", broken);
+        }
+    }
+
+    private long position() {
+        return chunkStart + in.getTotalBytesRead();
+    }
+
+    private void beginMessage(Descriptor type, int length, ByteBuf out) throws IOException {
+        if (length <= Math.min(WHOLE_MESSAGE_BYTES, chunkBytes - in.getTotalBytesRead())) {
+            message(type, length, in, out);
+        } else {
+            open.push(new OpenMessage(new Fields(type), position() + length));
         }
     }
 
@@ -87,15 +127,12 @@ final class JsonMessageWriter {
             this.type = type;
         }
 
-        /// Writes the next field and returns true, or closes the object and returns false.
-        boolean writeNext(CodedInputStream in, ByteBuf out) throws IOException {
+        /// Writes what precedes the value of the next field, and returns that field; null at the end of the input.
+        @Nullable
+        FieldDescriptor beginField(CodedInputStream in, ByteBuf out) throws IOException {
             int tag = in.readTag();
             if (tag == 0) {
-                if (array != null) {
-                    out.writeByte(']');
-                }
-                ByteBufUtil.writeAscii(out, begun ? "}" : "{}");
-                return false;
+                return null;
             }
             var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             if (field == null) {
@@ -106,8 +143,14 @@ final class JsonMessageWriter {
             } else {
                 name(field, out);
             }
-            value(field, in, out);
-            return true;
+            return field;
+        }
+
+        void end(ByteBuf out) {
+            if (array != null) {
+                out.writeByte(']');
+            }
+            ByteBufUtil.writeAscii(out, begun ? "}" : "{}");
         }
 
         private void name(FieldDescriptor field, ByteBuf out) {
@@ -122,14 +165,19 @@ final class JsonMessageWriter {
         }
     }
 
+    private static void message(Descriptor type, int length, CodedInputStream in, ByteBuf out) throws IOException {
+        int limit = in.pushLimit(length);
+        var fields = new Fields(type);
+        for (var field = fields.beginField(in, out); field != null; field = fields.beginField(in, out)) {
+            value(field, in, out);
+        }
+        fields.end(out);
+        in.popLimit(limit);
+    }
+
     private static void value(FieldDescriptor field, CodedInputStream in, ByteBuf out) throws IOException {
         switch (field.getType()) {
-            case MESSAGE -> {
-                int limit = in.pushLimit(in.readRawVarint32());
-                var nested = new Fields(field.getMessageType());
-                while (nested.writeNext(in, out)) {}
-                in.popLimit(limit);
-            }
+            case MESSAGE -> message(field.getMessageType(), in.readRawVarint32(), in, out);
             case BYTES -> {
                 out.writeByte('"');
                 out.writeBytes(Base64.getEncoder().encode(in.readByteBuffer()));
