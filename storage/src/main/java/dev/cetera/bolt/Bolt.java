@@ -192,7 +192,8 @@ public final class Bolt implements Closeable {
             releasePendingPages();
             newest.retain();
             begun = true;
-            return new WriteTx(this, newest);
+            var meta = newest.meta();
+            return new WriteTx(this, newest, new Spill(freelist, meta.pageSize(), meta.highWater()));
         } finally {
             if (!begun) {
                 writeLock.release();
@@ -262,24 +263,53 @@ public final class Bolt implements Closeable {
         return listed.stream().mapToLong(page -> page).toArray();
     }
 
+    /// Writes the modified pages of the open [WriteTx], but no meta page. They are synced, because one long sync at the
+    /// commit would delay those of other files.
+    ///
+    /// @return a version with these pages, which only that transaction may read
+    CommitVersion writeAhead(WriteTx tx, Spill spill) throws IOException {
+        long root = tx.layOut();
+        var meta = tx.base().meta().withTrees(root, spill.highWater());
+        var ahead = new CommitVersion(path, meta, mappingFor(meta, tx.current()));
+        var progress = Progress.NOTHING_SYNCED;
+        try {
+            spill.writeAhead(out);
+            progress = Progress.UNKNOWN;
+            file.file().sync();
+            progress = Progress.DONE;
+            return ahead;
+        } catch (IOException e) {
+            if (progress == Progress.UNKNOWN) {
+                failure = e;
+            }
+            throw e;
+        } finally {
+            if (progress != Progress.DONE) {
+                ahead.release();
+            }
+        }
+    }
+
     /// Commits the open [WriteTx]. The write lock stays held until [#end].
-    void commit(WriteTx tx) throws IOException {
+    void commit(WriteTx tx, Spill spill) throws IOException {
         var base = tx.base();
-        var spill = new Spill(freelist, base.meta().pageSize(), base.meta().highWater());
         Mapping mapping = null;
         var progress = Progress.NOTHING_SYNCED;
         try {
-            fileLength.truncateExcess(visibleBytes());
             Runnable moved = () -> {};
-            if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
-                moved = pageRelocator.move(tx, freelist);
+            // Shrinking knows only the pages of commits, so it would cut off those that were written ahead.
+            if (!tx.hasWrittenAhead()) {
+                fileLength.truncateExcess(visibleBytes());
+                if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
+                    moved = pageRelocator.move(tx, freelist);
+                }
             }
             long spillStart = System.nanoTime();
             long root = layOutTrees(tx, spill);
             var nextMap = storesPageMap(spill) ? pageMap.next(spill, base.pages()) : pageMap.drop(spill);
             var meta = finishLayout(tx, spill, root, nextMap);
             long writeStart = System.nanoTime();
-            mapping = mappingFor(meta);
+            mapping = mappingFor(meta, tx.current());
             spill.writeTo(out);
             progress = Progress.UNKNOWN;
             file.file().sync();
@@ -319,8 +349,7 @@ public final class Bolt implements Closeable {
         if (progress == Progress.DONE) {
             return;
         }
-        out.reset();
-        spill.rollback();
+        rollBack(spill);
         if (mapping != null) {
             mapping.release();
         }
@@ -329,9 +358,15 @@ public final class Bolt implements Closeable {
         }
     }
 
+    /// Returns the pages of a transaction that will not commit to the freelist.
+    void rollBack(Spill spill) {
+        out.reset();
+        spill.rollback();
+    }
+
     private static long layOutTrees(WriteTx tx, Spill spill) throws CorruptionException {
         var old = tx.base().meta();
-        long root = tx.spill(spill);
+        long root = tx.layOut();
         if (old.freelist() != Meta.NO_FREELIST) {
             var pages = tx.base().pages();
             spill.free(new Freelist.Run(
@@ -359,11 +394,11 @@ public final class Bolt implements Closeable {
     }
 
     /// Grows the file to the commit's high-water mark if necessary, and returns a retained mapping that covers it.
-    private Mapping mappingFor(Meta meta) throws IOException {
+    private Mapping mappingFor(Meta meta, CommitVersion previous) throws IOException {
         long size = fileLength.growTo(meta.bytes());
         // The mapping may be longer than the file if the excess is never read. It covers the file as that grows again.
-        return meta.bytes() <= newest.pages().map().byteSize()
-                ? newest.mapping().retain()
+        return meta.bytes() <= previous.pages().map().byteSize()
+                ? previous.mapping().retain()
                 : Mapping.of(file, size);
     }
 

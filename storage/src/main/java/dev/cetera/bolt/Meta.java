@@ -155,6 +155,11 @@ record Meta(
         return highWater * pageSize;
     }
 
+    /// Returns the meta of pages that are written but not committed.
+    Meta withTrees(long newRoot, long newHighWater) {
+        return new Meta(pageSize, newRoot, sequence, NO_FREELIST, newHighWater, txid, NO_ANNOTATION, PageMap.Link.NONE);
+    }
+
     /// Returns the meta for a copy of the file, which has no annotation and no page map.
     Meta forCopy(long newTxid) {
         return new Meta(pageSize, root, sequence, freelist, highWater, newTxid, NO_ANNOTATION, PageMap.Link.NONE);

@@ -205,6 +205,10 @@ final class PageMap {
 
     private NavigableMap<Integer, BitSet> changedLeaves(Spill spill, Pages base) throws CorruptionException {
         var changed = new TreeMap<Integer, BitSet>();
+        var ahead = spill.writtenAhead();
+        for (int page = ahead.nextSetBit(0); page >= 0; page = ahead.nextSetBit(page + 1)) {
+            mark(changed, new Run(page, 1), true, base);
+        }
         for (var run : spill.freedRuns()) {
             mark(changed, run, false, base);
         }

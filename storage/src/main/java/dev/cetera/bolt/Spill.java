@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the nodes of one commit as pages, children before parents, on pages that no earlier commit uses. Nothing is
-/// written before [#writeTo]. Every spill must end with [#commit] or [#rollback]. Confined to one thread.
+/// written before [#writeAhead] or [#writeTo]. Every spill must end with [#commit] or [#rollback]. Confined to one
+/// thread.
 final class Spill {
     /// A node with at most this many elements is never split, whatever its size: each resulting page needs at least
     /// two.
@@ -33,6 +34,11 @@ final class Spill {
     private final List<Run> freed = new ArrayList<>();
     private final List<Image> images = new ArrayList<>();
 
+    /// The pages that [#writeAhead] has written, which are in neither `allocated` nor `images`.
+    private final BitSet writtenAhead = new BitSet(0);
+
+    private final long initialHighWater;
+
     /// The trailing free pages that this commit removes from the file.
     private @Nullable Run truncated;
 
@@ -43,6 +49,7 @@ final class Spill {
     Spill(Freelist freelist, int pageSize, long highWater) {
         this.freelist = freelist;
         this.pageSize = pageSize;
+        this.initialHighWater = highWater;
         this.highWater = highWater;
     }
 
@@ -150,7 +157,12 @@ final class Spill {
         return place.first();
     }
 
-    /// Returns the runs laid out so far.
+    /// Returns the pages that [#writeAhead] has written. A later layout may have freed some of them again.
+    BitSet writtenAhead() {
+        return writtenAhead;
+    }
+
+    /// Returns the runs laid out since the last [#writeAhead].
     List<Run> writtenRuns() {
         return images.stream().map(Image::place).toList();
     }
@@ -225,6 +237,16 @@ final class Spill {
         out.flush();
     }
 
+    /// Writes the pages laid out so far, and drops their nodes from memory. The layout may continue.
+    void writeAhead(PageWriter out) throws IOException {
+        writeTo(out);
+        for (var run : writtenRuns()) {
+            writtenAhead.set((int) run.first(), (int) run.first() + run.pages());
+        }
+        images.clear();
+        allocated.clear();
+    }
+
     /// Serializes elements as a page at the buffer's position.
     private static void encode(ByteBuffer out, Node node, int from, int to, long number, int pages) {
         int count = to - from;
@@ -261,6 +283,9 @@ final class Spill {
     /// Returns the allocated and truncated pages to the freelist after a failed commit.
     void rollback() {
         allocated.forEach(freelist::putBack);
+        writtenAhead.stream()
+                .takeWhile(page -> page < initialHighWater)
+                .forEach(page -> freelist.putBack(new Run(page, 1)));
         if (truncated != null) {
             freelist.putBack(truncated);
         }

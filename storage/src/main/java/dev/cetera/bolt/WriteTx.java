@@ -19,14 +19,21 @@ public final class WriteTx implements Tx, AutoCloseable {
     private final Bolt bolt;
     private final CommitVersion base;
     private final TreeMap<byte[], BucketWriter> writers = new TreeMap<>(Arrays::compareUnsigned);
+    private final Spill spill;
+
+    /// The version that holds the unmodified pages: the base, or the unpublished result of [#writeAhead].
+    private CommitVersion current;
+
     private @Nullable Tree rootTree;
     private ByteBuffer annotation = Meta.NO_ANNOTATION;
     private boolean open = true;
 
     /// Takes ownership of one reference to the version.
-    WriteTx(Bolt bolt, CommitVersion base) {
+    WriteTx(Bolt bolt, CommitVersion base, Spill spill) {
         this.bolt = bolt;
         this.base = base;
+        this.current = base;
+        this.spill = spill;
     }
 
     void checkOpen() {
@@ -48,18 +55,18 @@ public final class WriteTx implements Tx, AutoCloseable {
     private @Nullable BucketWriter writer(byte[] name) throws CorruptionException {
         var writer = writers.get(name);
         if (writer == null) {
-            var root = ReadTx.bucketRoot(base.lookupPages(), base.meta(), name);
+            var root = ReadTx.bucketRoot(current.lookupPages(), current.meta(), name);
             if (root == null) {
                 return null;
             }
-            writer = new BucketWriter(this, new Tree(base.lookupPages(), root), sequence(name));
+            writer = new BucketWriter(this, new Tree(current.lookupPages(), root), sequence(name));
             writers.put(name.clone(), writer);
         }
         return writer;
     }
 
     private long sequence(byte[] name) throws CorruptionException {
-        var leaf = (Page) Elements.leaf(base.pages().page(base.meta().root()), base.pages(), name);
+        var leaf = (Page) Elements.leaf(current.pages().page(current.meta().root()), current.pages(), name);
         return leaf.bucketSequence(leaf.find(name));
     }
 
@@ -70,7 +77,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         }
         var writer = bucket(name);
         if (writer == null) {
-            writer = new BucketWriter(this, new Tree(base.pages()), 0);
+            writer = new BucketWriter(this, new Tree(current.pages()), 0);
             writers.put(name.clone(), writer);
         }
         return writer;
@@ -85,7 +92,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     /// Returns the names of all buckets, including those created in this transaction.
     NavigableSet<byte[]> names() throws CorruptionException {
         var names = new TreeSet<byte[]>(Arrays::compareUnsigned);
-        names.addAll(ReadTx.bucketNames(base));
+        names.addAll(ReadTx.bucketNames(current));
         names.addAll(writers.keySet());
         return names;
     }
@@ -119,7 +126,8 @@ public final class WriteTx implements Tx, AutoCloseable {
     /// Returns the tree of the root bucket, which holds the top-level buckets.
     Tree rootTree() throws CorruptionException {
         if (rootTree == null) {
-            rootTree = new Tree(base.pages(), base.pages().page(base.meta().root()));
+            rootTree = new Tree(
+                    current.pages(), current.pages().page(current.meta().root()));
         }
         return rootTree;
     }
@@ -128,9 +136,50 @@ public final class WriteTx implements Tx, AutoCloseable {
     Tree tree(byte[] name) throws CorruptionException {
         var writer = writer(name);
         if (writer == null) {
-            throw base.pages().corrupt(-1, "bucket " + ReadTx.displayName(name) + " is listed but cannot be found");
+            throw current.pages().corrupt(-1, "bucket " + ReadTx.displayName(name) + " is listed but cannot be found");
         }
         return writer.tree();
+    }
+
+    /// Writes the changes so far to pages that no commit refers to, and drops them from memory. They become visible and
+    /// durable only with [#commit]. Writers of buckets that were obtained before are invalid afterward.
+    ///
+    /// After an error the transaction is rolled back, with the same consequences as for [#commit].
+    public void writeAhead() throws IOException {
+        checkOpen();
+        CommitVersion next = null;
+        try {
+            next = bolt.writeAhead(this, spill);
+        } finally {
+            if (next == null) {
+                rollback();
+            }
+        }
+        releaseCurrent();
+        current = next;
+        writers.clear();
+        rootTree = null;
+    }
+
+    /// Begins a read transaction on the state at the last [#writeAhead]. It must be closed before this one ends.
+    public ReadTx readAhead() {
+        checkOpen();
+        current.retain();
+        return new ReadTx(current);
+    }
+
+    CommitVersion current() {
+        return current;
+    }
+
+    boolean hasWrittenAhead() {
+        return !current.equals(base);
+    }
+
+    private void releaseCurrent() {
+        if (hasWrittenAhead()) {
+            current.release();
+        }
     }
 
     /// Commits all changes atomically and durably. After an error before the first sync, such as a full disk, the
@@ -140,8 +189,9 @@ public final class WriteTx implements Tx, AutoCloseable {
         checkOpen();
         open = false;
         try {
-            bolt.commit(this);
+            bolt.commit(this, spill);
         } finally {
+            releaseCurrent();
             bolt.end(base);
         }
     }
@@ -149,20 +199,22 @@ public final class WriteTx implements Tx, AutoCloseable {
     /// Spills the modified buckets.
     ///
     /// @return the ID of the root bucket's root page
-    long spill(Spill spill) throws CorruptionException {
+    long layOut() throws CorruptionException {
         var buckets = rootTree();
         for (Map.Entry<byte[], BucketWriter> entry : writers.entrySet()) {
             if (entry.getValue().changed()) {
                 buckets.put(entry.getKey(), entry.getValue().spill(spill), Page.BUCKET_FLAG);
             }
         }
-        return buckets.changed() ? buckets.spill(spill) : base.meta().root();
+        return buckets.changed() ? buckets.spill(spill) : current.meta().root();
     }
 
     /// Discards all changes. Does nothing after [#commit].
     public void rollback() {
         if (open) {
             open = false;
+            bolt.rollBack(spill);
+            releaseCurrent();
             bolt.end(base);
         }
     }

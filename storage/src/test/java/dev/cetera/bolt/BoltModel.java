@@ -83,6 +83,9 @@ final class BoltModel {
                 }
             }
         }
+        if (random.nextInt(4) == 0) {
+            tx.writeAhead();
+        }
     }
 
     private static void append(Random random, BucketWriter writer, SortedMap<byte[], byte[]> keys) throws IOException {
