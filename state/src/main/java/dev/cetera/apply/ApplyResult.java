@@ -20,6 +20,10 @@ public sealed interface ApplyResult {
     /// again before any other entry.
     record Deferred(Feature feature) implements ApplyResult {}
 
+    /// The entry was not applied, because it is too large for memory and the disk is full. It must be passed again
+    /// before any other entry.
+    record DiskFull(String cause) implements ApplyResult {}
+
     /// The first entry of a leader's term.
     record NewTerm(long term) implements ApplyResult {}
 

@@ -26,6 +26,7 @@ import dev.cetera.auth.Authorization;
 import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
+import dev.cetera.disk.DiskFullException;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.entry.Operations;
 import dev.cetera.heap.HeapPlan;
@@ -34,7 +35,6 @@ import dev.cetera.lease.GrantResult;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.ChangeListener;
-import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.IndexSettings;
 import dev.cetera.mvcc.KvHash;
@@ -61,6 +61,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,12 @@ public final class StateMachine implements Closeable {
 
     private long growths;
     private @Nullable String lastOperation;
+
+    /// The ID of the request that is being applied.
+    private long requestId;
+
+    private LongConsumer spillListener = _ -> {};
+    private final Runnable onSpill = () -> spillListener.accept(requestId);
 
     private StateMachine(
             Backend backend,
@@ -378,12 +385,19 @@ public final class StateMachine implements Closeable {
         return unfinished[0];
     }
 
-    /// Returns the number of applied requests after which [StateMemory#peakBytes] may have grown.
+    /// Returns the number of applied requests after which [StateMemory#usedBytes] may have grown.
     public long growths() {
         return growths;
     }
 
-    /// Applies an entry by the rules of the cluster version. Never defers the entry.
+    /// Sets the listener that receives the ID of a request whose changes begin to spill to disk, so that applying it
+    /// may
+    /// take long.
+    public void onSpill(LongConsumer listener) {
+        spillListener = listener;
+    }
+
+    /// Applies an entry by the rules of the cluster version, which are always known.
     public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
         return apply(entry, nowNanos, nowUnixNanos, ReleaseSource.CLUSTER_VERSION);
     }
@@ -407,6 +421,11 @@ public final class StateMachine implements Closeable {
             };
         } catch (EntryRules.UnknownReleaseException unknown) {
             return new ApplyResult.Deferred(unknown.feature);
+        } catch (DiskFullException full) {
+            if (!backend.isWritable()) {
+                throw full;
+            }
+            return new ApplyResult.DiskFull(String.valueOf(full.getMessage()));
         }
         if (rules.deviated()) {
             logCompatibility.recordReleaseDependent();
@@ -479,7 +498,8 @@ public final class StateMachine implements Closeable {
     private ApplyResult applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
         var request = payload.request();
         lastOperation = Operations.name(request);
-        rules.setRequestId(payload.id());
+        requestId = payload.id();
+        rules.setRequestId(requestId);
         if (request.hasLeaseCheckpoint()) {
             // Checkpoints are exempt from alarms and permission checks.
             return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
@@ -500,9 +520,9 @@ public final class StateMachine implements Closeable {
         }
         if (request.hasLeaseRevoke()) {
             long lease = request.getLeaseRevoke().getID();
-            return new ApplyResult.Revoked(payload.id(), revoke(lease), lease);
+            return new ApplyResult.Revoked(payload.id(), revoke(entry, lease), lease);
         }
-        if (memory.growth(request) > 0 || memory.sampleLease(request)) {
+        if (memory.growth(request) > 0) {
             growths++;
         }
         // etcd applies a request that exceeds the quota and still returns NOSPACE; all members must do the same.
@@ -548,14 +568,14 @@ public final class StateMachine implements Closeable {
     private Outcome<? extends Message> change(InternalRaftRequest request, Entry entry, long nowNanos)
             throws IOException {
         if (request.hasPut()) {
-            return inTransaction(txn -> txnApplier.put(txn, request.getPut()));
+            return inTransaction(entry, txn -> txnApplier.put(txn, request.getPut()));
         }
         if (request.hasTxn()) {
             View before = store.view();
-            return inTransaction(txn -> txnApplier.txn(txn, before, request.getTxn()));
+            return inTransaction(entry, txn -> txnApplier.txn(txn, before, request.getTxn()));
         }
         if (request.hasDeleteRange()) {
-            return inTransaction(txn -> txnApplier.delete(txn, request.getDeleteRange()));
+            return inTransaction(entry, txn -> txnApplier.delete(txn, request.getDeleteRange()));
         }
         if (request.hasLeaseGrant()) {
             return grant(request.getLeaseGrant(), nowNanos);
@@ -586,14 +606,27 @@ public final class StateMachine implements Closeable {
         Outcome<T> run(WriteTxn txn) throws IOException;
     }
 
-    private <T> Outcome<T> inTransaction(Step<T> step) throws IOException {
-        var txn = store.begin();
-        var outcome = step.run(txn);
-        publish(txn.end());
-        return outcome;
+    /// Runs a step that makes all of an entry's changes to the backend. If the disk is full, it has no effect.
+    private <T> Outcome<T> inTransaction(Entry entry, Step<T> step) throws IOException {
+        try (var txn = store.beginBounded(onSpill)) {
+            try {
+                var outcome = step.run(txn);
+                end(txn, entry);
+                return outcome;
+            } catch (DiskFullException full) {
+                txn.rollBack();
+                throw full;
+            }
+        }
     }
 
-    private void publish(Changes changes) {
+    private void end(WriteTxn txn, Entry entry) throws IOException {
+        if (txn.hasSpilled()) {
+            txn.commit(entry.index());
+            watchers.restart(txn.revision());
+            return;
+        }
+        var changes = txn.end();
         if (!changes.events().isEmpty()) {
             watchers.accept(changes);
         }
@@ -639,18 +672,19 @@ public final class StateMachine implements Closeable {
         return new Outcome.Done<>(LeaseCheckpointResponse.getDefaultInstance());
     }
 
-    private Outcome<LeaseRevokeResponse> revoke(long id) throws IOException {
-        var keys = lessor.revoke(id);
-        if (keys == null) {
+    private Outcome<LeaseRevokeResponse> revoke(Entry entry, long id) throws IOException {
+        if (!lessor.exists(id)) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }
-        var txn = store.begin();
-        for (var key : keys) {
-            txn.deleteRange(key, NO_END);
-        }
-        publish(txn.end());
-        backend.delete(Bucket.LEASE, lessor.forget(id));
-        return new Outcome.Done<>(LeaseRevokeResponse.getDefaultInstance());
+        Outcome<LeaseRevokeResponse> outcome = inTransaction(entry, txn -> {
+            for (var key : lessor.keys(id)) {
+                txn.deleteRange(key, NO_END);
+            }
+            backend.delete(Bucket.LEASE, LeaseRow.key(id));
+            return new Outcome.Done<>(LeaseRevokeResponse.getDefaultInstance());
+        });
+        lessor.forget(id);
+        return outcome;
     }
 
     private AlarmResponse alarm(AlarmRequest request) {

@@ -168,6 +168,20 @@ public final class IndexMaintenance {
         return true;
     }
 
+    /// Flushes all frozen memtables whose records are committed, and merges until there is capacity for another run.
+    void drain() throws IOException {
+        do {
+            while (runs.runs().size() >= Checkpoint.MAX_RUNS) {
+                var _ = step();
+            }
+        } while (flush());
+    }
+
+    /// Adds a run that has all entries that the others lack, after [#drain]. Takes over one reference to it.
+    void adopt(Run run) {
+        replace(List.of(), run, run.maxRevision(), _ -> RecordSums.EMPTY);
+    }
+
     private boolean merge() throws IOException {
         startMerge();
         var job = jobs.peek();

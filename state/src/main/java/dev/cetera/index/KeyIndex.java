@@ -9,8 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The writer's side of the index. Confined to the applier, except where noted. It never writes a file: it freezes full
-/// memtables for its [IndexMaintenance], and drops them once that has flushed them.
+/// The writer's side of the index. Confined to the applier, except where noted. It freezes full memtables for its
+/// [IndexMaintenance], and drops them once that has flushed them.
+///
+/// A revision that is too large for a memtable is staged instead: written to runs that only this class reads, and that
+/// join the index together or not at all. The maintenance must not run from [#beginStaging] until [#adoptStaged] or
+/// [#rollBack].
 public final class KeyIndex {
     /// A memtable also counts this fraction of its records' size, because a restart reads them again.
     private static final int RECORD_BYTES_DIVISOR = 8;
@@ -21,6 +25,16 @@ public final class KeyIndex {
     /// Runs are verified completely at startup, newest first, up to this total size.
     private static final long VERIFIED_BYTES = 16 << 20;
 
+    /// The memtable as it was between two revisions.
+    public static final class Savepoint {
+        private final Frozen table;
+
+        private Savepoint(Frozen table) {
+            this.table = table;
+        }
+    }
+
+    private final IndexDirectory directory;
     private final IndexLimits limits;
     private final IndexMaintenance maintenance;
 
@@ -34,7 +48,9 @@ public final class KeyIndex {
     /// The runs in use, which may be older than those of the maintenance.
     private RunSet runs;
 
-    /// The frozen memtables and the runs, newest first.
+    private @Nullable StagedRuns staged;
+
+    /// The staged runs, the frozen memtables and the runs, newest first.
     private Layer[] older = {};
 
     private volatile long frozenBytes;
@@ -43,6 +59,7 @@ public final class KeyIndex {
     private boolean closed;
 
     private KeyIndex(IndexDirectory directory, Checkpoint checkpoint, List<Run> opened) {
+        this.directory = directory;
         limits = directory.limits();
         maintenance = new IndexMaintenance(directory, checkpoint, opened, () -> frozen);
         active = new MemTable(limits.fanout());
@@ -167,13 +184,92 @@ public final class KeyIndex {
     }
 
     private void freeze() {
+        freeze(new Frozen(active.root(), activeBytes(), activeSums));
+    }
+
+    private void freeze(Frozen table) {
         var more = new ArrayList<>(frozen);
-        more.addFirst(new Frozen(active.root(), activeBytes(), activeSums));
+        more.addFirst(table);
         frozen = List.copyOf(more);
+        resetActive();
+    }
+
+    private void resetActive() {
         active = new MemTable(limits.fanout());
         activeRecordBytes = 0;
         activeSums = RecordSums.EMPTY;
         layersChanged();
+    }
+
+    /// Returns the state to which [#rollBack] can return. No entry may have been added since the last [#snapshot].
+    public Savepoint savepoint() {
+        return new Savepoint(new Frozen(active.peek(), activeBytes(), activeSums));
+    }
+
+    /// Returns whether the current revision has made the memtable as large as all memtables may be together.
+    public boolean needsStaging() {
+        return activeBytes() > IndexLimits.MEM_TABLES * limits.memTableBytes();
+    }
+
+    public boolean isStaging() {
+        return staged != null;
+    }
+
+    /// Prepares for [#stage]. The records of all earlier revisions must be committed.
+    public void beginStaging() throws IOException {
+        maintenance.drain();
+        staged = new StagedRuns(directory);
+    }
+
+    /// Moves the memtable to a staged run.
+    public void stage() throws IOException {
+        if (active.bytes() > 0) {
+            requireStaged().add(active.root());
+            resetActive();
+        }
+    }
+
+    /// Does the remaining file work for [#adoptStaged], after the revision's last entry.
+    public void finishStaging() throws IOException {
+        stage();
+        requireStaged().mergeAll();
+        layersChanged();
+    }
+
+    /// Makes the staged run part of the index, once the revision's records are committed. Writes nothing.
+    ///
+    /// @param publish see [#refresh(Runnable)]
+    public void adoptStaged(Runnable publish) {
+        maintenance.adopt(requireStaged().runs().getFirst());
+        staged = null;
+        var _ = refresh(publish);
+    }
+
+    /// Discards all entries that were added after a savepoint, and deletes the staged runs.
+    public void rollBack(Savepoint savepoint) throws IOException {
+        var discarded = staged;
+        staged = null;
+        if (savepoint.table.bytes() > 0) {
+            freeze(savepoint.table);
+        } else {
+            resetActive();
+        }
+        if (discarded != null) {
+            discarded.delete();
+        }
+    }
+
+    private StagedRuns requireStaged() {
+        if (staged == null) {
+            throw new IllegalStateException("no revision is being staged");
+        }
+        return staged;
+    }
+
+    /// Flushes the frozen memtables, for an index without readers whose maintenance does not run.
+    public void flush() throws IOException {
+        maintenance.drain();
+        var _ = refresh();
     }
 
     /// Switches to the latest runs, and drops the memtables that they contain. The previous runs are released only
@@ -203,7 +299,7 @@ public final class KeyIndex {
     }
 
     private void layersChanged() {
-        var layers = new ArrayList<Layer>();
+        var layers = new ArrayList<Layer>(staged == null ? List.of() : staged.runs());
         frozen.forEach(table -> layers.add(table.root()));
         layers.addAll(runs.runs());
         older = layers.toArray(Layer[]::new);
@@ -235,11 +331,19 @@ public final class KeyIndex {
         return frozenBytes > (IndexLimits.MEM_TABLES - 1) * limits.memTableBytes();
     }
 
+    /// Returns whether so many memtables wait to be flushed that even committed entries must wait. Thread-safe.
+    public boolean isFull() {
+        return frozenBytes > (IndexLimits.MEM_TABLES + 1) * limits.memTableBytes();
+    }
+
     /// Releases the applier's runs. The files stay open for readers and for the maintenance.
     public void release() {
         if (!closed) {
             closed = true;
             runs.release();
+            if (staged != null) {
+                staged.release();
+            }
         }
     }
 

@@ -26,7 +26,8 @@ public interface AttachedKeys {
     /// Returns the store's revision, without I/O.
     long revision();
 
-    /// Returns, in order, the first `most` keys at or after `from` that were attached to a lease after a revision.
+    /// Returns, in order, the first keys at or after `from` that were attached to a lease after a revision: at most
+    /// `most`, and at least one if there is any.
     List<byte[]> keys(long lease, long afterRevision, byte[] from, int most);
 
     long count(long lease);

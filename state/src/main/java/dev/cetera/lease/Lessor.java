@@ -43,7 +43,7 @@ public final class Lessor {
     /// The estimated heap usage of a lease.
     public static final long LEASE_BYTES = 144;
 
-    private static final byte[] FIRST_KEY = {};
+    private static final int KEYS_PER_PAGE = 2048;
 
     private final long minTtlSeconds;
     private final LeaseLimits limits;
@@ -111,42 +111,36 @@ public final class Lessor {
         return new GrantResult.Granted(id, lease.ttlSeconds, LeaseRow.of(id, lease.ttlSeconds));
     }
 
-    /// Returns the keys to delete for a revocation, sorted so that every member deletes them in the same order;
-    /// null if the lease does not exist. Changes nothing: the caller deletes the keys and the row, and calls
-    /// [#forget].
-    public @Nullable List<byte[]> revoke(long id) {
-        return keys(id, FIRST_KEY, Integer.MAX_VALUE);
+    /// Returns the keys attached to a lease, in the order in which every member deletes them; none if the lease does
+    /// not exist. They are read in pages as the iteration proceeds, so a key that is attached or detached meanwhile
+    may
+    /// be absent or present.
+    public Iterable<byte[]> keys(long id) {
+        return () -> new PagedKeys(from -> keys(id, from, KEYS_PER_PAGE));
     }
 
-    private @Nullable List<byte[]> keys(long id, byte[] from, int most) {
+    private List<byte[]> keys(long id, byte[] from, int most) {
         Lease lease;
         synchronized (this) {
             lease = leases.get(id);
         }
-        return lease == null ? null : attached.keys(id, lease.grantRevision, from, most);
-    }
-
-    /// Returns the sorted keys attached to a lease; empty if the lease does not exist.
-    public List<byte[]> keys(long id) {
-        var keys = revoke(id);
-        return keys == null ? List.of() : keys;
+        return lease == null ? List.of() : attached.keys(id, lease.grantRevision, from, most);
     }
 
     /// Returns the first key attached to the lease that is at or after `from`; null if there is none or the lease
     /// does not exist.
     public byte @Nullable [] nextKey(long id, byte[] from) {
         var keys = keys(id, from, 1);
-        return keys == null || keys.isEmpty() ? null : keys.getFirst();
+        return keys.isEmpty() ? null : keys.getFirst();
     }
 
-    /// Completes a revocation by removing the lease. Returns the key of the row to delete from the bucket `lease`.
-    public synchronized byte[] forget(long id) {
+    /// Completes a revocation by removing the lease, after the caller has deleted its keys and its row.
+    public synchronized void forget(long id) {
         var lease = leases.remove(id);
         if (lease != null) {
             leaseExpiryHeap.remove(lease);
             bytes.addAndGet(-LEASE_BYTES);
         }
-        return LeaseRow.key(id);
     }
 
     /// Applies a checkpoint. An unknown lease is skipped.
@@ -395,7 +389,9 @@ public final class Lessor {
     }
 
     public TimeToLive timeToLiveWithKeys(long id, long nowNanos) {
-        return timeToLive(id, nowNanos, keys(id));
+        var keys = new ArrayList<byte[]>();
+        keys(id).forEach(keys::add);
+        return timeToLive(id, nowNanos, keys);
     }
 
     private synchronized TimeToLive timeToLive(long id, long nowNanos, List<byte[]> keys) {

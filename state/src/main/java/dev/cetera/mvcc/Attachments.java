@@ -7,6 +7,7 @@ import java.util.List;
 /// Reads which keys are attached to which leases, from the latest view of a store. Thread-safe.
 public final class Attachments {
     private static final byte[] FIRST = {};
+    private static final long MAX_PAGE_BYTES = 256 << 10;
 
     private final Store store;
 
@@ -14,7 +15,8 @@ public final class Attachments {
         this.store = store;
     }
 
-    /// Returns, in order, the first `most` keys at or after `from` that are attached to a lease.
+    /// Returns, in order, the first keys at or after `from` that are attached to a lease: at least one if there is any,
+    /// and at most `most`, or fewer if they are long.
     ///
     /// @param afterRevision keys that were last put at or before this revision are left out
     public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) throws IOException {
@@ -22,9 +24,11 @@ public final class Attachments {
             var keys = new ArrayList<byte[]>();
             var cursor = view.index()
                     .live(IndexKeys.attachment(lease, from), IndexKeys.attachmentsEnd(lease), view.revision());
-            while (keys.size() < most && cursor.next()) {
+            long bytes = 0;
+            while (keys.size() < most && bytes < MAX_PAGE_BYTES && cursor.next()) {
                 if (cursor.version().main() > afterRevision) {
                     keys.add(IndexKeys.strip(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
+                    bytes += cursor.key().length;
                 }
             }
             return keys;
@@ -44,10 +48,5 @@ public final class Attachments {
     private RangeSize size(byte[] first, byte[] end) throws IOException {
         return store.withView(
                 view -> RangeSize.of(view.index().count(first, end, view.revision()), IndexKeys.LEASE_PREFIX_BYTES));
-    }
-
-    /// Returns an upper bound on [#size(long)] for any lease, without reading a file.
-    public RangeSize sizeBound() throws IOException {
-        return store.withView(view -> RangeSize.of(view.index().count(null, null, view.revision()), 0));
     }
 }

@@ -92,6 +92,15 @@ public final class Compaction {
     }
 
     boolean step(int records) throws IOException {
+        store.maintenanceLock().lock();
+        try {
+            return removeBatch(records);
+        } finally {
+            store.maintenanceLock().unlock();
+        }
+    }
+
+    private boolean removeBatch(int records) throws IOException {
         if (finished || isOverthrown()) {
             return false;
         }

@@ -146,10 +146,22 @@ final class IndexLoader {
             irregularRevision = Math.max(irregularRevision, main);
         }
         previous = revision;
+        if (index.needsStaging()) {
+            if (!index.isStaging()) {
+                index.beginStaging();
+            }
+            index.stage();
+        }
     }
 
     private void endRevision() throws IOException {
-        if (index.endRevision() && rebuilding) {
+        if (index.isStaging()) {
+            index.finishStaging();
+            index.adoptStaged(() -> {});
+        } else if (!index.endRevision()) {
+            return;
+        }
+        if (rebuilding) {
             try {
                 while (index.maintenance().step()) {
                     var _ = index.refresh();
@@ -160,6 +172,8 @@ final class IndexLoader {
                     throw full;
                 }
             }
+        } else if (index.isFull()) {
+            index.flush(); // no merge, which would delete runs that the backend still names
         }
     }
 }

@@ -69,7 +69,7 @@ final class RecordReader implements AutoCloseable {
 
     private Snapshot file() {
         if (file == null) {
-            file = store.snapshot();
+            file = view.openBackend();
         }
         return file;
     }

@@ -12,11 +12,14 @@ import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
+import dev.cetera.schema.WriteThrough;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +44,9 @@ public final class Store implements Closeable {
 
     /// The indexes of replaced backend files, whose files [#maintain] deletes.
     private final Queue<IndexMaintenance> replaced = new ConcurrentLinkedQueue<>();
+
+    /// Held by the thread that writes the files of the index. Acquired before any lock of the backend.
+    private final Lock maintenanceLock = new ReentrantLock();
 
     /// Confined to the applier.
     private Tail tail = new Tail();
@@ -93,8 +99,16 @@ public final class Store implements Closeable {
 
     // Methods confined to the applier
 
+    /// Begins a transaction that stays in memory, whatever its size.
     public WriteTxn begin() {
-        return new WriteTxn(this, view.revision());
+        return new WriteTxn(this, view.revision(), Long.MAX_VALUE, () -> {});
+    }
+
+    /// Begins a transaction that spills to disk above [StoreLimits#txnBytes]. The caller must close it.
+    ///
+    /// @param onSpill called when it begins to
+    public WriteTxn beginBounded(Runnable onSpill) {
+        return new WriteTxn(this, view.revision(), limits.txnBytes(), onSpill);
     }
 
     /// Accepts a compaction, after which reads before `revision` are rejected. The scheduled compact revision is
@@ -170,8 +184,8 @@ public final class Store implements Closeable {
     }
 
     /// Returns the store as the current transaction sees it. Valid until the transaction's next change.
-    View peek(long revision) {
-        return new View(this, index.peek(), tail.slice(), revision, view.compactRevision());
+    View peek(long revision, @Nullable WriteThrough uncommitted) {
+        return new View(this, index.peek(), tail.slice(), revision, view.compactRevision(), uncommitted);
     }
 
     KeyIndex index() {
@@ -198,7 +212,23 @@ public final class Store implements Closeable {
         }
     }
 
-    private void publish(long revision) {
+    TxnSpill beginSpill() {
+        return new TxnSpill(backend, index, maintenanceLock);
+    }
+
+    /// Empties the tail, after the current transaction has written all of it to the backend file.
+    void spilled() {
+        tail = new Tail();
+    }
+
+    /// Discards the changes of the current transaction.
+    void rollBack(KeyIndex.Savepoint savepoint) throws IOException {
+        backend.discardOpenEntry();
+        tail.truncate(view.revision() + 1);
+        index.rollBack(savepoint);
+    }
+
+    void publish(long revision) {
         tail.trim(backend.committedRevision());
         view = new View(this, index.snapshot(), tail.slice(), revision, view.compactRevision());
     }
@@ -211,10 +241,19 @@ public final class Store implements Closeable {
     /// @throws dev.cetera.disk.CorruptionException if any reader has found a damaged record or index block
     public boolean maintain() throws IOException {
         verifier.requireIntact();
-        for (var old = replaced.poll(); old != null; old = replaced.poll()) {
-            old.discard();
+        maintenanceLock.lock();
+        try {
+            for (var old = replaced.poll(); old != null; old = replaced.poll()) {
+                old.discard();
+            }
+            return index.maintenance().step();
+        } finally {
+            maintenanceLock.unlock();
         }
-        return index.maintenance().step();
+    }
+
+    Lock maintenanceLock() {
+        return maintenanceLock;
     }
 
     /// Commits the backend and writes the recent entries of the index, which shortens the next start. The applier and
@@ -249,6 +288,11 @@ public final class Store implements Closeable {
     /// See [KeyIndex#isBehind].
     public boolean isIndexBehind() {
         return index.isBehind();
+    }
+
+    /// See [KeyIndex#isFull].
+    public boolean isIndexFull() {
+        return index.isFull();
     }
 
     public StoreLimits limits() {
@@ -340,13 +384,6 @@ public final class Store implements Closeable {
             boolean compacted = result instanceof Outcome.Refused<T>(var reason) && reason == Refusal.COMPACTED;
             return compacted && current.isOvertaken() ? null : result;
         });
-    }
-
-    /// Returns the size of a range, in logarithmic time and without reading the backend.
-    ///
-    /// @param end as in [RangeQuery]
-    public RangeSize size(byte[] key, byte[] end) throws IOException {
-        return withView(current -> current.count(key, RangeQuery.exclusiveEnd(key, end), current.revision()));
     }
 
     /// Returns the version of a key that precedes the given one, for an event's `prev_kv`. Returns null if there

@@ -1,5 +1,7 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.index.IndexLimits;
 
 /// The batch and node sizes of a [Store]. Immutable.
@@ -10,26 +12,40 @@ import dev.cetera.index.IndexLimits;
 ///     memory, including their values
 /// @param listedBytes the size up to which a range is served from memory; a larger one is read again in chunks
 /// @param hashedBytes the backend size up to which a compaction computes etcd's hash, which scans the whole backend
+/// @param txnBytes the estimated heap usage of a transaction's changes above which they spill to disk
 public record StoreLimits(
-        IndexLimits index, int compactedRevisions, long compactedBytes, long listedBytes, long hashedBytes) {
+        IndexLimits index,
+        int compactedRevisions,
+        long compactedBytes,
+        long listedBytes,
+        long hashedBytes,
+        long txnBytes) {
+    /// The other half of the budget is for applied entries that exceed the backend's. A larger transaction would be no
+    /// faster in memory.
+    private static final long TXN_BYTES = Math.min(HeapPlan.CURRENT.bytes(Budget.TRANSACTION) / 2, 16 << 20);
+
     public static final StoreLimits DEFAULTS =
-            new StoreLimits(IndexLimits.DEFAULTS, 10_000, 16 << 20, 256 << 10, 16 << 20);
+            new StoreLimits(IndexLimits.DEFAULTS, 10_000, 16 << 20, 256 << 10, 16 << 20, TXN_BYTES);
 
     public StoreLimits {
-        if (compactedRevisions < 1 || compactedBytes < 1 || listedBytes < 0) {
+        if (compactedRevisions < 1 || compactedBytes < 1 || listedBytes < 0 || txnBytes < 1) {
             throw new IllegalArgumentException("store limits are too small");
         }
     }
 
     public StoreLimits withIndex(IndexLimits other) {
-        return new StoreLimits(other, compactedRevisions, compactedBytes, listedBytes, hashedBytes);
+        return new StoreLimits(other, compactedRevisions, compactedBytes, listedBytes, hashedBytes, txnBytes);
     }
 
     public StoreLimits withCompactedRevisions(int revisions) {
-        return new StoreLimits(index, revisions, compactedBytes, listedBytes, hashedBytes);
+        return new StoreLimits(index, revisions, compactedBytes, listedBytes, hashedBytes, txnBytes);
     }
 
     public StoreLimits withHashedBytes(long bytes) {
-        return new StoreLimits(index, compactedRevisions, compactedBytes, listedBytes, bytes);
+        return new StoreLimits(index, compactedRevisions, compactedBytes, listedBytes, bytes, txnBytes);
+    }
+
+    public StoreLimits withTxnBytes(long bytes) {
+        return new StoreLimits(index, compactedRevisions, compactedBytes, listedBytes, hashedBytes, bytes);
     }
 }

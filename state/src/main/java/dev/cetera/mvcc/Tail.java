@@ -47,6 +47,11 @@ final class Tail {
         return true;
     }
 
+    /// Drops the changes from a main revision on, which no published slice may have.
+    void truncate(long main) {
+        size = firstFrom(mains, size, main);
+    }
+
     private void move(int first, int capacity) {
         // The range may extend beyond the array, in which case the copy is padded.
         mains = Arrays.copyOfRange(mains, first, first + capacity);
@@ -130,8 +135,13 @@ final class Tail {
         /// Returns the change at a revision, or null if it is not in this slice.
         @Nullable
         KeyValue find(long main, long sub) {
-            // Sub revisions count from 0 without gaps, and the tail holds a main revision completely or not at all.
-            var at = (long) position(main) + sub;
+            // The tail holds the last sub revisions of a main revision without gaps: all, except in a spilled
+            // transaction.
+            int first = position(main);
+            if (first == size || sub < sub(first)) {
+                return null;
+            }
+            long at = first + sub - sub(first);
             return at < size && mains[(int) at] == main && sub((int) at) == sub ? kvs[(int) at] : null;
         }
     }

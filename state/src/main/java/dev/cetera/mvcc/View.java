@@ -6,6 +6,7 @@ import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Snapshot;
+import dev.cetera.schema.WriteThrough;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.function.Predicate;
@@ -34,7 +35,21 @@ public final class View {
     private final long compactRevision;
     private final long generation;
 
+    /// Has the records that this view lacks in its tail, if it is the view of a transaction that has spilled.
+    private final @Nullable WriteThrough uncommitted;
+
     View(Store store, IndexSnapshot index, Tail.Slice tail, long revision, long compactRevision) {
+        this(store, index, tail, revision, compactRevision, null);
+    }
+
+    View(
+            Store store,
+            IndexSnapshot index,
+            Tail.Slice tail,
+            long revision,
+            long compactRevision,
+            @Nullable WriteThrough uncommitted) {
+        this.uncommitted = uncommitted;
         this.store = store;
         this.index = index;
         this.tail = tail;
@@ -53,6 +68,11 @@ public final class View {
     /// refers to.
     public boolean isOvertaken() {
         return store.view().compactRevision > revision || !isCurrent() || index.isReleased();
+    }
+
+    /// Opens the backend snapshot from which this view reads records. The caller must close it.
+    Snapshot openBackend() {
+        return uncommitted == null ? store.snapshot() : uncommitted.snapshot();
     }
 
     boolean isOf(Snapshot snapshot) {

@@ -1,5 +1,6 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.index.KeyIndex;
 import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
@@ -10,36 +11,68 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A write transaction. Reads see its own changes, all changes share one main revision, and other readers see none of
-/// them before [#end]. Confined to the applier. There is no rollback, so callers must validate first. Writes never read
-/// the backend, because the index has all the prior state that they need.
-public final class WriteTxn {
+/// them before it ends. Confined to the applier. Callers must validate first. Writes never read the backend, because
+/// the index has all the prior state that they need.
+///
+/// A transaction whose changes exceed its memory limit [spills][TxnSpill] them to disk, and ends with [#commit] instead
+/// of [#end]. Its writes can then fail for lack of disk space, after which it can be rolled back.
+public final class WriteTxn implements AutoCloseable {
+    /// The heap that one change uses in the backend, the index, the tail and its event, excluding its key and value.
+    private static final long CHANGE_BYTES = 450;
+
+    /// A key is copied for its record, for its event, and for both key spaces of the index.
+    private static final int KEY_COPIES = 4;
+
+    /// The estimated size of the changes that a delete collects before it makes them.
+    private static final long DELETE_BATCH_BYTES = 1 << 20;
+
     private final Store store;
     private final long startRevision;
+    private final long maxBytes;
+    private final Runnable onSpill;
+    private final KeyIndex.Savepoint savepoint;
+
+    /// The events of all changes; empty once the transaction has spilled.
     private final List<Event> events = new ArrayList<>(1);
 
-    WriteTxn(Store store, long startRevision) {
+    private int changes;
+
+    /// The estimated heap usage of the changes that are in memory.
+    private long bytes;
+
+    private @Nullable TxnSpill spill;
+
+    WriteTxn(Store store, long startRevision, long maxBytes, Runnable onSpill) {
         this.store = store;
         this.startRevision = startRevision;
+        this.maxBytes = maxBytes;
+        this.onSpill = onSpill;
+        this.savepoint = store.index().savepoint();
+    }
+
+    /// Returns the store as this transaction sees it. Valid until the next change.
+    private View peek() {
+        return store.peek(revision(), spill == null ? null : spill.file());
     }
 
     /// Returns the revision that this transaction sees: the starting revision, plus one once it has made a change.
     public long revision() {
-        return events.isEmpty() ? startRevision : startRevision + 1;
+        return changes == 0 ? startRevision : startRevision + 1;
     }
 
     /// Returns the current version of a key, or null if it does not exist.
     public @Nullable KeyValue get(byte[] key) throws IOException {
-        return store.peek(revision()).get(key);
+        return peek().get(key);
     }
 
     /// Like [View#range]. A revision of 0 or less includes the changes of this transaction.
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
-        return store.peek(revision()).range(query);
+        return peek().range(query);
     }
 
     /// Like [View#range(RangeQuery, Predicate)].
     public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
-        return store.peek(revision()).range(query, taker);
+        return peek().range(query, taker);
     }
 
     /// Puts a key. The arrays must not be modified afterward.
@@ -59,41 +92,106 @@ public final class WriteTxn {
     ///
     /// @return the number of deleted keys
     public int deleteRange(byte[] key, byte[] end) throws IOException {
-        record Found(byte[] indexKey, KeyVersion version) {}
-        var found = new ArrayList<Found>();
-        var view = store.peek(revision());
         if (end.length == 0) {
-            var version = view.liveAt(key, revision());
+            var version = peek().liveAt(key, revision());
             if (version != null) {
-                found.add(new Found(IndexKeys.of(key), version));
+                delete(IndexKeys.of(key), version);
             }
-        } else {
-            var live = view.live(key, RangeQuery.exclusiveEnd(key, end), revision());
-            while (live.next()) {
-                found.add(new Found(live.key(), live.version()));
-            }
+            return version == null ? 0 : 1;
         }
-        for (var each : found) {
-            var deleted = IndexKeys.strip(each.indexKey, IndexKeys.KEY_PREFIX_BYTES);
-            var event = new Event(Event.Type.DELETE, KeyValue.deleted(deleted, startRevision + 1));
-            add(each.indexKey, each.version, KeyValue.tombstone(deleted), event);
+        int before = changes;
+        var exclusiveEnd = RangeQuery.exclusiveEnd(key, end);
+        for (var from = key; from != null; ) {
+            from = deleteBatch(from, exclusiveEnd);
         }
-        return found.size();
+        return changes - before;
     }
 
-    private void add(byte[] indexKey, @Nullable KeyVersion alive, KeyValue stored, Event event) {
-        var sub = events.size();
-        if (sub > Revision.MAX_SUB) {
+    /// Deletes the first keys of a range. They are collected first, because a change invalidates the cursor.
+    ///
+    /// @return the key at which to continue, or null if none is left
+    private byte @Nullable [] deleteBatch(byte[] from, byte @Nullable [] end) throws IOException {
+        record Found(byte[] indexKey, KeyVersion version) {}
+        var found = new ArrayList<Found>();
+        var live = peek().live(from, end, revision());
+        boolean more = live.next();
+        for (long size = 0; more && size < Math.min(maxBytes, DELETE_BATCH_BYTES); more = live.next()) {
+            found.add(new Found(live.key(), live.version()));
+            size += CHANGE_BYTES + live.key().length;
+        }
+        var next = more ? IndexKeys.strip(live.key(), IndexKeys.KEY_PREFIX_BYTES) : null;
+        for (var each : found) {
+            delete(each.indexKey, each.version);
+        }
+        return next;
+    }
+
+    private void delete(byte[] indexKey, KeyVersion alive) throws IOException {
+        var key = IndexKeys.strip(indexKey, IndexKeys.KEY_PREFIX_BYTES);
+        var event = new Event(Event.Type.DELETE, KeyValue.deleted(key, startRevision + 1));
+        add(indexKey, alive, KeyValue.tombstone(key), event);
+    }
+
+    private void add(byte[] indexKey, @Nullable KeyVersion alive, KeyValue stored, Event event) throws IOException {
+        if (changes > Revision.MAX_SUB) {
             throw new IllegalStateException("a transaction with more than " + Revision.MAX_SUB + " changes");
         }
         boolean tombstone = event.type() == Event.Type.DELETE;
-        var version = IndexKeys.add(store.index(), indexKey, startRevision + 1, sub, tombstone, stored, alive);
+        var version = IndexKeys.add(store.index(), indexKey, startRevision + 1, changes++, tombstone, stored, alive);
         store.add(version, stored, event.kv());
-        events.add(event);
+        if (spill == null) {
+            events.add(event);
+        }
+        bytes += CHANGE_BYTES + (long) (KEY_COPIES - 1) * indexKey.length + stored.encoded().length;
+        if (bytes > maxBytes) {
+            spill();
+        }
+    }
+
+    private void spill() throws IOException {
+        if (spill == null) {
+            onSpill.run();
+            events.clear();
+            spill = store.beginSpill();
+        }
+        spill.write();
+        store.spilled();
+        bytes = 0;
+    }
+
+    /// Returns whether changes were written to disk, so that the transaction must end with [#commit].
+    public boolean hasSpilled() {
+        return spill != null;
+    }
+
+    /// Ends a transaction that has spilled, and with it the backend's open entry. Makes the changes durable, and then
+    /// publishes them to readers atomically.
+    public void commit(long entryIndex) throws IOException {
+        if (spill == null) {
+            throw new IllegalStateException("the transaction has not spilled");
+        }
+        spill.commit(entryIndex, revision(), () -> store.publish(revision()));
+    }
+
+    /// Discards all changes, after a write or [#commit] has found the disk full.
+    public void rollBack() throws IOException {
+        store.rollBack(savepoint);
+    }
+
+    /// Lets commits and the maintenance of the index continue, if the transaction has spilled.
+    @Override
+    public void close() {
+        if (spill != null) {
+            spill.close();
+            spill = null;
+        }
     }
 
     /// Publishes the changes to readers atomically and returns them. If there are none, the store is unchanged.
     public Changes end() {
+        if (spill != null) {
+            throw new IllegalStateException("the transaction has spilled");
+        }
         store.end(revision());
         return new Changes(revision(), List.copyOf(events));
     }

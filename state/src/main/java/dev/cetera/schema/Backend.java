@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The bolt file, plus the changes that are applied but not yet committed to it.
 ///
-/// The applier writes only to memory: [PendingChanges] collects what the next commit writes, and `overlay` makes
+/// The applier writes to memory, except for a [WriteThrough]. [PendingChanges] collects what the next commit writes,
+/// and `overlay` makes
 /// uncommitted changes readable. A change leaves the overlay once it is committed, and readers check the overlay before
 /// they open a snapshot, so they never miss it. ([Bucket#KEY] has no overlay, because its reader, `mvcc`, keeps its own
 /// tail.)
@@ -168,6 +169,41 @@ public final class Backend implements Closeable {
         pending.end(index);
     }
 
+    /// Commits all ended entries, and begins to write the open entry directly to the file. Other commits wait until the
+    /// result is closed.
+    public WriteThrough writeThrough() throws IOException {
+        commitLock.lock();
+        WriteThrough begun = null;
+        try {
+            commit();
+            begun = new WriteThrough(this, write(), pending, annotation);
+            return begun;
+        } finally {
+            if (begun == null) {
+                commitLock.unlock();
+            }
+        }
+    }
+
+    /// Commits the transaction of a [WriteThrough], which ends the open entry.
+    void commitWriteThrough(WriteTx tx, Annotation result, long index, long revision) throws IOException {
+        commit(tx, result);
+        committedRevision = revision;
+        committedIndex = index;
+        pending.end(index);
+    }
+
+    /// Releases the lock of a [WriteThrough], whose changes are now in the file or rolled back.
+    void endWriteThrough() {
+        overlay.values().forEach(NavigableMap::clear);
+        commitLock.unlock();
+    }
+
+    /// Discards the changes of the open entry. Those outside [Bucket#KEY] must have been made during a [WriteThrough].
+    public void discardOpenEntry() {
+        var _ = pending.takeOpen();
+    }
+
     // Thread-safe methods
 
     /// Returns the index of the last ended entry, whether committed or not; 0 for a new file.
@@ -218,7 +254,7 @@ public final class Backend implements Closeable {
             }
             var written = false;
             try (var tx = write()) {
-                commit(tx, write(tx, batch));
+                commit(tx, write(tx, batch.changes(), batch.index(), annotation));
                 written = true;
             } finally {
                 if (!written) {
@@ -256,21 +292,22 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Writes a batch, and returns the annotation that describes the result.
-    private Annotation write(WriteTx tx, PendingChanges.Batch batch) throws IOException {
-        var result = annotation;
+    /// Writes changes and a consistent index, and returns the annotation that describes the result.
+    static Annotation write(WriteTx tx, List<Change> changes, long consistentIndex, Annotation before)
+            throws IOException {
+        var result = before;
         for (var bucket : Bucket.values()) {
             var writer = tx.createBucket(bucket.bytes());
             if (bucket == Bucket.KEY) {
                 writer.setFillPercent(ASCENDING_FILL);
             }
-            for (var change : batch.changes()) {
+            for (var change : changes) {
                 if (change.bucket == bucket) {
                     result = write(writer, change, result);
                 }
             }
             if (bucket == Bucket.META) {
-                var index = ByteBuffer.allocate(Long.BYTES).putLong(batch.index());
+                var index = ByteBuffer.allocate(Long.BYTES).putLong(consistentIndex);
                 result = write(writer, new Change(bucket, MetaKey.CONSISTENT_INDEX.bytes(), index.array()), result);
             }
         }

@@ -52,6 +52,14 @@ final class PendingChanges {
         openBytes = 0;
     }
 
+    /// Removes and returns the changes of the open entry.
+    List<Change> takeOpen() {
+        var taken = List.copyOf(open);
+        open.clear();
+        openBytes = 0;
+        return taken;
+    }
+
     Batch take() {
         synchronized (lock) {
             var batch = new Batch(ended, endedBytes, index);

@@ -18,6 +18,7 @@ import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.Changes;
+import dev.cetera.mvcc.IndexSettings;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
@@ -45,28 +46,44 @@ final class Machine {
     }
 
     Machine(FakeDisk disk, long quotaBytes, CredentialProviders credentialProviders) throws IOException {
-        this(disk, quotaBytes, credentialProviders, RELEASE);
+        this(disk, quotaBytes, credentialProviders, RELEASE, StateLimits.DEFAULTS);
+    }
+
+    Machine(FakeDisk disk, StateLimits limits) throws IOException {
+        this(disk, Long.MAX_VALUE, CredentialProviders.withoutSessions(), RELEASE, limits);
     }
 
     /// A machine whose cluster version is 3.`minor`.
     static Machine atVersion(int minor) throws IOException {
-        var machine =
-                new Machine(new FakeDisk(1), Long.MAX_VALUE, CredentialProviders.withoutSessions(), Releases.NEWEST);
+        var machine = new Machine(
+                new FakeDisk(1),
+                Long.MAX_VALUE,
+                CredentialProviders.withoutSessions(),
+                Releases.NEWEST,
+                StateLimits.DEFAULTS);
         machine.entry(Members.setVersion(1, new Version(3, minor, 0)).toByteArray());
         return machine;
     }
 
-    private Machine(FakeDisk disk, long quotaBytes, CredentialProviders credentialProviders, Version release)
+    private Machine(
+            FakeDisk disk,
+            long quotaBytes,
+            CredentialProviders credentialProviders,
+            Version release,
+            StateLimits limits)
             throws IOException {
+        var backend = Backend.open(disk, DB);
         var legacy = new V2Store();
         state = StateMachine.open(
-                        Backend.open(disk, DB),
+                        backend,
                         legacy,
                         new Members(legacy),
                         2,
                         quotaBytes,
                         release,
                         credentialProviders,
+                        limits,
+                        IndexSettings.beside(backend),
                         told::add)
                 .machine();
         index = state.backend().consistentIndex();

@@ -46,6 +46,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 
 class StateMachineTest {
@@ -115,8 +116,8 @@ class StateMachineTest {
     private List<Long> leasesOf(String key) {
         var leases = machine.state.leases();
         return leases.list().stream()
-                .filter(id ->
-                        leases.keys(id).stream().anyMatch(each -> key.equals(new String(each, StandardCharsets.UTF_8))))
+                .filter(id -> StreamSupport.stream(leases.keys(id).spliterator(), false)
+                        .anyMatch(each -> key.equals(new String(each, StandardCharsets.UTF_8))))
                 .toList();
     }
 

@@ -51,7 +51,7 @@ final class LessorTest {
         assertThat(lessor.grant(0, 10, 0)).isEqualTo(new GrantResult.Refused(Refusal.LEASE_NOT_FOUND));
         assertThat(lessor.grant(9, Lessor.MAX_TTL_SECONDS, 0)).isInstanceOf(GrantResult.Granted.class);
         assertThat(lessor.grant(-9, 10, 0)).isInstanceOf(GrantResult.Granted.class);
-        assertThat(lessor.revoke(1)).isNull();
+        assertThat(lessor.exists(1)).isFalse();
         assertThat(lessor.timeToLive(1, 0)).isEqualTo(new TimeToLive(1, -1, 0, List.of()));
         assertThat(lessor.size()).isEqualTo(3);
     }
@@ -68,12 +68,12 @@ final class LessorTest {
     @Test
     void forgettingEndsARevokedLease() {
         lessor.grant(1, 10, 0);
-        assertThat(lessor.revoke(1)).isEmpty();
+        assertThat(lessor.keys(1)).isEmpty();
         assertThat(lessor.exists(1)).isTrue();
-        assertThat(lessor.forget(1)).isEqualTo(LeaseRow.key(1));
+        lessor.forget(1);
         assertThat(lessor.exists(1)).isFalse();
         assertThat(lessor.grant(1, 10, 0)).isInstanceOf(GrantResult.Granted.class);
-        assertThat(lessor.revoke(1)).isEmpty();
+        assertThat(lessor.keys(1)).isEmpty();
     }
 
     @Test

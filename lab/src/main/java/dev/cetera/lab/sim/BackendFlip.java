@@ -163,7 +163,7 @@ final class BackendFlip {
     private static Object leases(StateMachine machine) {
         var leases = new TreeMap<Long, Object>();
         for (long id : machine.leases().list()) {
-            var keys = machine.leases().keys(id).stream().map(ByteString::copyFrom);
+            var keys = machine.leases().timeToLiveWithKeys(id, 0).keys().stream().map(ByteString::copyFrom);
             leases.put(id, keys.toList());
         }
         return leases;

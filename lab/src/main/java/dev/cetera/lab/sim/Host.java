@@ -420,10 +420,11 @@ final class Host implements SimChannel.Target {
             unreadable = null;
         }
         var feed = new WatchFeed();
+        var visibility = new VisibilityCheck(new StepDisk(observedDisk), feed, () -> {});
         var files = snapshotFiles();
         Engine opened;
         try {
-            opened = Engine.open(new StepDisk(observedDisk), config(), feed, nodeEnvironment);
+            opened = Engine.open(visibility, config(), visibility, nodeEnvironment);
         } catch (SimulatedCrash | IOException refused) {
             if (!isInjected(refused) && environment.repairs(this, refused)) {
                 kill();
@@ -440,6 +441,7 @@ final class Host implements SimChannel.Target {
         }
         checkReceived(files, opened.machine().backend().committedIndex());
         indexChecks.started(opened.machine());
+        visibility.observe(opened.machine().store());
         indexFaults.remember(disk);
         engine = opened;
         memberId = opened.memberId();

@@ -99,7 +99,9 @@ record SimLimits(
                 10 + random.nextInt(50),
                 random.nextBoolean() ? 16 << 20 : 10_000 + random.nextInt(100_000),
                 random.nextBoolean() ? 256 << 10 : 0,
-                random.nextBoolean() ? Long.MAX_VALUE : 0);
+                random.nextBoolean() ? Long.MAX_VALUE : 0,
+                // A change counts about 500 bytes, so most seeds spill the transactions of a few changes.
+                random.nextInt(4) == 0 ? StoreLimits.DEFAULTS.txnBytes() : 500 + random.nextInt(1_500));
         var leases = random.nextBoolean()
                 ? LeaseLimits.DEFAULTS
                 : new LeaseLimits(3 + random.nextInt(4), 3 + random.nextInt(3));

@@ -201,10 +201,12 @@ public final class Simulation {
         compactionDue = false;
         lastChange = 0;
         long logged = logEnd();
+        var visibility = new VisibilityCheck(
+                indexChecks.beforeStart(disk), this::changed, () -> indexEvents.merge("spill", 1, Integer::sum));
         var member = Engine.open(
-                indexChecks.beforeStart(disk),
+                visibility,
                 config(),
-                this::changed,
+                visibility,
                 NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, random.nextLong(), broken -> {
                             throw new IllegalStateException(broken);
                         })
@@ -213,6 +215,7 @@ public final class Simulation {
                         .withContinueSoon(() -> compactionDue = true)
                         .withPublished(() -> published = true));
         indexChecks.started(member.machine());
+        visibility.observe(member.machine().store());
         indexFaults.remember(disk);
         long contained = member.machine().backend().consistentIndex();
         member.tick();
@@ -220,6 +223,7 @@ public final class Simulation {
             check(turns < MAX_TURNS_TO_START, "the member doesn't come up");
             if (turns % 100 == 99) {
                 member.tick();
+                retryAfterFullDisk(member);
             }
             for (var stage : Engine.Stage.values()) {
                 member.turn(stage);
@@ -229,6 +233,15 @@ public final class Simulation {
         // A single member continues from its backend regardless, so a lost WAL entry would otherwise go unnoticed.
         check(contained <= logged, "the log had lost what follows " + logged + ", and the database holds " + contained);
         return member;
+    }
+
+    /// Runs the periodic work of a member whose applier waits for the disk.
+    private void retryAfterFullDisk(Engine member) {
+        if (member.appliedIndex() < member.status().commit()) {
+            time.nanos += 100_000_000L;
+            member.commit();
+            member.sweep();
+        }
     }
 
     /// Returns the index of the last entry that the member will recover from its WAL.
@@ -432,6 +445,7 @@ public final class Simulation {
             time.nanos += 1_000_000L; // work deferred by a full disk is retried only after some time
             if (turns % 100 == 99) {
                 member.commit(); // writes may be waiting for the periodic commit
+                retryAfterFullDisk(member);
             }
             for (var stage : Engine.Stage.values()) {
                 member.turn(stage);

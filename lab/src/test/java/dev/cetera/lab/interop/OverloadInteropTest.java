@@ -199,7 +199,7 @@ class OverloadInteropTest {
     }
 
     @Test
-    void aClusterWithAFullLeaseRestartsInstallsASnapshotAndRecovers() throws Exception {
+    void aLeaseWithMoreKeysThanATransactionHoldsSurvivesASnapshotAndIsRevoked() throws Exception {
         var cluster = start(3);
         var leader = cluster.leader();
         var writer = cluster.direct(cluster.others(leader).getFirst());
@@ -207,19 +207,15 @@ class OverloadInteropTest {
         var large = ByteString.copyFromUtf8("large/");
         var keys = new ArrayList<ByteString>();
         long lease = grant(writer);
-        long next = grant(writer);
-        cluster.eventually("the lease's keys are refused", () -> {
-            var key = large.concat(ByteString.copyFromUtf8("" + keys.size())).concat(MEGABYTE);
-            var status = put(writer, key, KEY, lease);
-            if (status.isOk()) {
-                keys.add(key);
-            }
-            return Refusal.NO_MEMORY.text().equals(status.getDescription());
-        });
+        for (int i = 0; i < 40; i++) {
+            var key = large.concat(ByteString.copyFromUtf8("" + i)).concat(MEGABYTE);
+            cluster.eventually("a key is attached", () -> put(writer, key, KEY, lease).isOk());
+            keys.add(key);
+        }
         var _ = cluster.awaitSame();
 
         lagging.kill();
-        // Keys without a lease have no limit. These alone exceed the state's budget of 32 MiB.
+        // More than the leader's log holds.
         for (int i = 0; i < 40; i++) {
             var key = ByteString.copyFromUtf8("plain/" + i).concat(MEGABYTE);
             cluster.eventually("a key is written", () -> put(writer, key, KEY).isOk());
@@ -232,8 +228,6 @@ class OverloadInteropTest {
         var kv = cluster.direct(lagging).kv(Cluster.PATIENCE);
         var last = RangeRequest.newBuilder().setKey(keys.getLast()).build();
         assertThat(kv.range(last).getCount()).isOne();
-        assertThat(put(cluster.direct(lagging), KEY, KEY, lease).getDescription())
-                .isEqualTo(Refusal.NO_MEMORY.text());
         var revoked = cluster.direct(lagging)
                 .lease(Cluster.PATIENCE)
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
@@ -241,13 +235,8 @@ class OverloadInteropTest {
         var compaction = CompactionRequest.newBuilder()
                 .setRevision(revoked.getHeader().getRevision())
                 .build();
-        // Proposals are refused until the deletions are written.
-        cluster.eventually(
-                "a compaction is accepted",
-                () -> writer.kv(Cluster.PATIENCE).compact(compaction).hasHeader());
-        cluster.eventually(
-                "another lease takes keys",
-                () -> put(writer, large.concat(MEGABYTE), KEY, next).isOk());
+        assertThat(writer.kv(Cluster.PATIENCE).compact(compaction).hasHeader()).isTrue();
+        var _ = cluster.awaitSame();
         assertThat(cluster.running()).hasSize(3);
     }
 }

@@ -59,7 +59,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// Retries a snapshot that [HandoverReadiness] requires and that could not be saved.
         record RetrySnapshot() implements Task {}
 
-        /// Signals that the peer releases that a deferred entry needs may now be known.
+        /// Signals that a deferred entry may now have the peer releases or the disk space that it needs.
         record Resume() implements Task {}
     }
 
@@ -139,6 +139,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
     /// The minimum interval between log messages about failed requests, because a client can cause any number of them.
     private static final long REFUSAL_LOG_INTERVAL_NANOS = 1_000_000_000L;
 
+    /// How long a client waits for a request that spills to disk, instead of the request timeout.
+    private static final long SPILL_TIMEOUT_NANOS = 3_600_000_000_000L;
+
     private static final Log LOG = Log.of("etcdserver");
 
     private final StateMachine machine;
@@ -153,18 +156,23 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private final long commitAtChanges;
     private final SlowRequestLogger slowRequests;
     private final long leaseExtensionNanos;
+    private final long requestTimeoutNanos;
     private final MembershipLogger membershipLogger;
     private final SnapshotInstaller snapshotInstaller;
     private final PendingSnapshots pendingSnapshots;
     private final HandoverReadiness readiness;
     private final ReleaseSource releases;
     private final BooleanSupplier hasDiverged;
+    private final ApplyBackpressure backpressure;
 
-    /// Entries and snapshots in log order. It is empty between batches unless its first entry was deferred.
+    /// Entries and snapshots in log order. It is empty between batches unless its first entry has to wait.
     private final ArrayDeque<Task> backlog = new ArrayDeque<>();
 
     /// The last entry whose deferral was logged.
     private long deferredIndex;
+
+    /// The request whose changes have spilled to disk in the current batch, or 0.
+    private long spilledRequest;
 
     private volatile boolean waiting;
     private volatile Progress progress;
@@ -197,6 +205,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             HandoverReadiness readiness,
             ReleaseSource releases,
             BooleanSupplier hasDiverged,
+            ApplyBackpressure backpressure,
             LogLimits logLimits,
             SnapshotMeta snapshot) {
         this.machine = machine;
@@ -207,6 +216,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.time = time;
         this.snapshotCount = config.snapshotCount();
         this.leaseExtensionNanos = config.electionNanos();
+        this.requestTimeoutNanos = config.requestTimeoutNanos();
         this.membershipLogger = membershipLogger;
         this.snapshotInstaller = snapshotInstaller;
         this.pendingSnapshots = pendingSnapshots;
@@ -223,7 +233,14 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.conf = snapshot.conf();
         this.releases = releases;
         this.hasDiverged = hasDiverged;
+        this.backpressure = backpressure;
         this.progress = progressOf(machine);
+        machine.onSpill(this::spilling);
+    }
+
+    private void spilling(long requestId) {
+        spilledRequest = requestId;
+        proposals.setTimeout(requestId, SPILL_TIMEOUT_NANOS);
     }
 
     /// Reads the progress from the backend, whose state is ahead of the applied index during a WAL replay.
@@ -241,7 +258,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     /// Returns whether an entry may be waiting for [Task.Resume].
     public boolean isWaiting() {
-        return waiting;
+        return waiting || backpressure.isWaiting();
     }
 
     public long appliedIndex() {
@@ -272,15 +289,21 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 }
             }
         }
-        createOutgoingSnapshot();
-        var backend = machine.backend();
         if (releaseMemory) {
             machine.store().tidy();
             effects.memoryReleased();
+            if (backpressure.isWaiting()) {
+                drainBacklog();
+            }
         }
+        createOutgoingSnapshot();
+        var backend = machine.backend();
         if (backend.pendingChanges() >= commitAtChanges
                 || backend.pendingBytes() >= commitAtBytes
-                || machine.store().isIndexBehind()) {
+                || machine.store().isIndexBehind()
+                || backpressure.isWaiting()
+                || spilledRequest != 0) {
+            spilledRequest = 0;
             effects.commitSoon();
         }
     }
@@ -303,7 +326,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    /// Applies entries until one is deferred, and returns the number applied.
+    /// Applies entries until one has to wait, and returns the number applied.
     private int apply(List<Entry> entries) throws IOException {
         if (entries.getFirst().index() != appliedIndex + 1) {
             throw new IllegalStateException(
@@ -311,6 +334,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
         int count = 0;
         for (var entry : entries) {
+            if (backpressure.mustWait()) {
+                break;
+            }
             var alarmsBefore = machine.alarms().list();
             var membersBefore = machine.members().now();
             long startNanos = time.nanos();
@@ -320,6 +346,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 logDeferral(entry, feature);
                 break;
             }
+            if (applied instanceof ApplyResult.DiskFull(var cause)) {
+                backpressure.onDiskFull(entry.index(), cause, time.nanos() - startNanos);
+                proposals.setTimeout(spilledRequest, requestTimeoutNanos);
+                break;
+            }
+            backpressure.onApplied();
             count++;
             progress = progressOf(machine);
             appliedIndex = entry.index();
@@ -442,7 +474,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     private void handleResult(ApplyResult applied) {
         switch (applied) {
-            case ApplyResult.Nothing(), ApplyResult.Deferred _ -> {}
+            case ApplyResult.Nothing(), ApplyResult.Deferred _, ApplyResult.DiskFull _ -> {}
             case ApplyResult.NewTerm(long term) -> {
                 // Later empty entries of a term are probes that a leader appends before it steps down.
                 boolean isNewTerm = term != lastStartedTerm;

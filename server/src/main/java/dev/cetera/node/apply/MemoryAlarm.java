@@ -23,14 +23,14 @@ final class MemoryAlarm {
         this.machine = machine;
         this.proposer = proposer;
         this.log = new RefusalLog(
-                "leases, their keys and users written through other members",
+                "leases and users written through other members",
                 "raising the NOSPACE alarm; delete some and disarm it",
                 time::nanos);
     }
 
     /// Called after each entry that added to the state.
     void grew() {
-        long used = machine.memory().peakBytes();
+        long used = machine.memory().usedBytes();
         long limit = machine.memory().limitBytes();
         if (used - limit > limit / 4
                 && machine.members().now().members().size() > 1

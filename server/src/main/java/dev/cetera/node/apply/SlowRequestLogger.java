@@ -58,6 +58,7 @@ public final class SlowRequestLogger {
             case ApplyResult.Revoked revoked -> revoked.outcome();
             case ApplyResult.Nothing _,
                     ApplyResult.Deferred _,
+                    ApplyResult.DiskFull _,
                     ApplyResult.NewTerm _,
                     ApplyResult.V2Applied _,
                     ApplyResult.ClusterRequest _,

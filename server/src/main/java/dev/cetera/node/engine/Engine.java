@@ -19,6 +19,7 @@ import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Progress;
 import dev.cetera.node.apply.Applier;
+import dev.cetera.node.apply.ApplyBackpressure;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.HandoverReadiness;
 import dev.cetera.node.apply.MembershipLogger;
@@ -110,6 +111,7 @@ public final class Engine implements RaftReceiver {
     private final Wal wal;
     private final RequestIdGenerator ids;
     private final HeapShare backendShare;
+    private final ApplyBackpressure applyBackpressure;
 
     private final InboundMessageFilter inboundFilter;
     private final LinearizableReads reads;
@@ -186,6 +188,7 @@ public final class Engine implements RaftReceiver {
         long maxPendingBytes = environment.logLimits().pendingBytes();
         this.backendShare = new HeapShare(
                 Math.min(maxPendingBytes, HeapPlan.CURRENT.guaranteedBytes(Budget.BACKEND_CHANGES)), maxPendingBytes);
+        this.applyBackpressure = new ApplyBackpressure(this::isApplyMemoryFull, time);
         this.inboundFilter = new InboundMessageFilter(
                 memberId,
                 members::now,
@@ -241,7 +244,7 @@ public final class Engine implements RaftReceiver {
         this.diskStallStepDown = new DiskStallStepDown(
                 this::status,
                 this::backendIsBehind,
-                committer::waitsForRoom,
+                this::isDiskFull,
                 machine.backend()::committedIndex,
                 () -> loops.raft(new RaftLoop.Input.StepDown()),
                 time.nanos());
@@ -273,7 +276,7 @@ public final class Engine implements RaftReceiver {
                 new RaftEffects(
                         loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, nodeMetrics),
                 inboundFilter,
-                this::backendIsBehind,
+                this::writesMustWait,
                 reads,
                 new LogRetention(environment.logLimits(), pendingSnapshots, time),
                 ids,
@@ -307,6 +310,7 @@ public final class Engine implements RaftReceiver {
                 readiness,
                 peerReleases,
                 () -> divergence() != null,
+                applyBackpressure,
                 logLimits,
                 result.recovered().snapshot());
     }
@@ -506,14 +510,31 @@ public final class Engine implements RaftReceiver {
 
     /// Returns whether writes are rejected at once. While the backend is behind but has disk space, they are delayed.
     private boolean isBehind() {
-        return (committer.waitsForRoom() && backendIsBehind()) || status().commit() - appliedIndex() > MAX_APPLY_GAP;
+        return (isDiskFull() && backendIsBehind()) || status().commit() - appliedIndex() > MAX_APPLY_GAP;
     }
 
     /// Returns whether too many changes await a backend commit or an index flush. Both continue regardless, so the
     /// backlog drains.
     private boolean backendIsBehind() {
         return !backendShare.allows(machine.backend().pendingBytes())
-                || machine.store().isIndexBehind();
+                || machine.store().isIndexBehind()
+                || applyBackpressure.isDiskFull();
+    }
+
+    private boolean isDiskFull() {
+        return committer.waitsForRoom() || applyBackpressure.isDiskFull();
+    }
+
+    /// Returns whether new writes are delayed. Entries accumulate in memory while a large one is being applied.
+    private boolean writesMustWait() {
+        return backendIsBehind() || inboundFilter.unappliedBytes() > MAX_UNCOMMITTED_BYTES;
+    }
+
+    /// Returns whether even committed entries must wait. The bounds are above those of [#backendIsBehind], so that the
+    /// writes in flight are usually applied when the disk fills up, and reads go on.
+    private boolean isApplyMemoryFull() {
+        return !backendShare.allows(machine.backend().pendingBytes() - backendShare.guaranteedBytes())
+                || machine.store().isIndexFull();
     }
 
     /// Makes the budgets for backend changes and buffered responses borrow from a pool.

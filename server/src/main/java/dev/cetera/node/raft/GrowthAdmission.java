@@ -1,12 +1,10 @@
 package dev.cetera.node.raft;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
 import dev.cetera.node.Callback;
-import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -20,13 +18,11 @@ import org.jspecify.annotations.Nullable;
 public final class GrowthAdmission {
     private final StateMachine machine;
     private final RefusalLog refusals;
-    private final RefusalLog fullLeases;
     private final AtomicLong inFlight = new AtomicLong();
 
     GrowthAdmission(StateMachine machine, TimeSource time) {
         this.machine = machine;
         this.refusals = new RefusalLog("leases, users and v2 keys", "delete some", time::nanos);
-        this.fullLeases = new RefusalLog("the keys of one lease", "spread them over more leases", time::nanos);
     }
 
     /// Reserves `bytes` of growth. Returns null on success, and the refusal otherwise.
@@ -50,20 +46,6 @@ public final class GrowthAdmission {
         return bytes > free ? Refusal.NO_MEMORY : Refusal.TOO_MANY_REQUESTS;
     }
 
-    /// Returns the refusal for a request that attaches keys to a lease that is full, or null.
-    @Nullable
-    Refusal checkLease(InternalRaftRequest request) {
-        try {
-            if (!machine.memory().exceedsLease(request)) {
-                return null;
-            }
-        } catch (IOException _) {
-            return Refusal.STOPPED; // the committer stops the member over a damaged index
-        }
-        fullLeases.refused(machine.memory().limitBytes(), machine.memory().limitBytes());
-        return Refusal.NO_MEMORY;
-    }
-
     private void release(long bytes) {
         inFlight.addAndGet(-bytes);
     }
@@ -74,6 +56,6 @@ public final class GrowthAdmission {
     }
 
     public long refusals() {
-        return refusals.count() + fullLeases.count();
+        return refusals.count();
     }
 }

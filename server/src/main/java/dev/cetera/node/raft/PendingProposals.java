@@ -112,6 +112,14 @@ public final class PendingProposals<T> {
         return found;
     }
 
+    /// Changes the timeout of a request, which counts from its start.
+    public void setTimeout(long id, long nanos) {
+        waiting.computeIfPresent(
+                id,
+                (_, old) -> new Waiter<>(
+                        old.answer(), old.bytes(), old.startedNanos(), old.startedNanos() + nanos, old.term()));
+    }
+
     /// Completes a held waiter.
     public void release(Waiter<T> one, T outcome) {
         if (held.remove(one)) {

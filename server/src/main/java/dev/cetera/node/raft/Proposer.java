@@ -154,8 +154,7 @@ public final class Proposer {
             return;
         }
         long growthBytes = machine.memory().growth(complete);
-        var fullLease = growth.checkLease(complete);
-        var noMemory = fullLease != null ? fullLease : growth.reserve(growthBytes);
+        var noMemory = growth.reserve(growthBytes);
         if (noMemory != null) {
             callback.refused(noMemory);
             return;

@@ -1,7 +1,6 @@
 package dev.cetera.node.request;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
@@ -17,7 +16,6 @@ import dev.cetera.apply.RangeExecutor;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.heap.HeapPlan;
-import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeCursor;
@@ -30,7 +28,6 @@ import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.spi.NodeMetrics;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /// Handles key-value reads and writes. Thread-safe.
@@ -40,15 +37,6 @@ final class KeyRequests {
     /// keys.
     private static final long MAX_INLINE_KEYS = 16;
 
-    /// The approximate heap that a deleted key uses until watchers have its event and the backend has committed it.
-    private static final long DELETED_KEY_BYTES = 450;
-
-    /// The maximum number of keys that one request may delete.
-    private static final long MAX_DELETED_KEYS = HeapPlan.CURRENT.bytes(Budget.TRANSACTION) / DELETED_KEY_BYTES;
-
-    /// A delete smaller than this fraction of the limit does not count toward the total of concurrent deletes.
-    private static final long SMALL_DELETE_DIVISOR = 4096;
-
     private final StateMachine machine;
     private final Store store;
     private final RaftRequests requests;
@@ -56,12 +44,7 @@ final class KeyRequests {
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
     private final SlowRequestLogger slowRequests;
-    private final long maxDeletedKeys;
 
-    /// The number of keys in large deletes that are proposed but not yet applied. Stays within `maxDeletedKeys`.
-    private final AtomicLong deleting = new AtomicLong();
-
-    /// Creates a handler whose delete limit is derived from the heap size.
     KeyRequests(
             StateMachine machine,
             RaftRequests requests,
@@ -69,20 +52,6 @@ final class KeyRequests {
             TimeSource time,
             NodeMetrics nodeMetrics,
             SlowRequestLogger slowRequests) {
-        this(machine, requests, work, time, nodeMetrics, slowRequests, MAX_DELETED_KEYS);
-    }
-
-    /// Creates a handler with an explicit delete limit.
-    ///
-    /// @param maxDeletedKeys the maximum number of keys that one request may delete
-    KeyRequests(
-            StateMachine machine,
-            RaftRequests requests,
-            BlockingExecutor work,
-            TimeSource time,
-            NodeMetrics nodeMetrics,
-            SlowRequestLogger slowRequests,
-            long maxDeletedKeys) {
         this.machine = machine;
         this.store = machine.store();
         this.requests = requests;
@@ -90,7 +59,6 @@ final class KeyRequests {
         this.time = time;
         this.nodeMetrics = nodeMetrics;
         this.slowRequests = slowRequests;
-        this.maxDeletedKeys = maxDeletedKeys;
     }
 
     void range(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
@@ -238,7 +206,7 @@ final class KeyRequests {
 
     void deleteRange(Authorizer authorizer, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setDeleteRange(request);
-        work.now(callback, () -> propose(authorizer, change, deletedBy(request), DeleteRangeResponse.class, callback));
+        requests.propose(authorizer, change, DeleteRangeResponse.class, callback);
     }
 
     void txn(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
@@ -283,7 +251,7 @@ final class KeyRequests {
 
     private void propose(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setTxn(withAuthGuard(spelledOut(request)));
-        work.now(callback, () -> propose(authorizer, change, deletedBy(request), TxnResponse.class, callback));
+        requests.propose(authorizer, change, TxnResponse.class, callback);
     }
 
     /// Adds a write that forces an auth revision check. Older releases check no permissions in nested transactions,
@@ -312,60 +280,6 @@ final class KeyRequests {
             case REQUEST_TXN -> writtenKeys(op.getRequestTxn());
             case REQUEST_RANGE, REQUEST_NOT_SET -> Stream.empty();
         });
-    }
-
-    /// Proposes a request unless it deletes too many keys. An entry whose deletes do not fit in memory would crash
-    /// every member, and again on each restart.
-    ///
-    /// @param deleted an upper bound on the number of keys that the request deletes, where long keys count as
-    ///     several
-    private <T extends Message> void propose(
-            Authorizer authorizer,
-            InternalRaftRequest.Builder request,
-            long deleted,
-            Class<T> type,
-            Callback<T> callback) {
-        if (deleted <= maxDeletedKeys / SMALL_DELETE_DIVISOR) {
-            requests.propose(authorizer, request, type, callback);
-        } else if (deleted <= maxDeletedKeys) {
-            var releasing = Callback.after(() -> deleting.addAndGet(-deleted), callback);
-            if (deleting.addAndGet(deleted) <= maxDeletedKeys) {
-                requests.propose(authorizer, request, type, releasing);
-            } else {
-                releasing.refused(Refusal.TOO_MANY_REQUESTS);
-            }
-        } else {
-            // Check permissions first, so that an unauthorized caller learns nothing about the number of keys.
-            requests.enter(
-                    authorizer,
-                    needs -> needs.request(request),
-                    callback,
-                    _ -> callback.refused(Refusal.REQUEST_TOO_LARGE));
-        }
-    }
-
-    private long deletedBy(TxnRequest request) throws IOException {
-        return Math.max(deletedBy(request.getSuccessList()), deletedBy(request.getFailureList()));
-    }
-
-    private long deletedBy(List<RequestOp> branch) throws IOException {
-        long sum = 0;
-        for (var op : branch) {
-            sum += op.hasRequestDeleteRange()
-                    ? deletedBy(op.getRequestDeleteRange())
-                    : deletedBy(op.getRequestTxn()); // an empty txn for any other operation
-        }
-        return sum;
-    }
-
-    private long deletedBy(DeleteRangeRequest request) throws IOException {
-        var end = request.getRangeEnd();
-        if (end.isEmpty()) {
-            return 1;
-        }
-        // The keys themselves may be as large as the budget. Their copies use the share of the key index.
-        var size = store.size(request.getKey().toByteArray(), end.toByteArray());
-        return Math.max(size.keys(), size.keyBytes() / DELETED_KEY_BYTES);
     }
 
     /// Sets an explicit zero value on each comparison that has no value for its target. JSON omits zeros, and a

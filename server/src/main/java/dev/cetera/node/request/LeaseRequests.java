@@ -20,6 +20,7 @@ import dev.cetera.node.Caller;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
+import java.util.stream.StreamSupport;
 
 /// Handles lease requests. Thread-safe: stateless.
 final class LeaseRequests {
@@ -127,7 +128,7 @@ final class LeaseRequests {
         var lessor = engine.machine().leases();
         authorizer.enter(
                 needs -> needs.leasedKeys(() -> lessor.list().stream()
-                        .flatMap(id -> lessor.keys(id).stream())
+                        .flatMap(id -> StreamSupport.stream(lessor.keys(id).spliterator(), false))
                         .iterator()),
                 callback,
                 () -> list(callback));

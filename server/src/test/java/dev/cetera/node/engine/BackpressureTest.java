@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /// Writes that follow a delete of more keys than the memtables of the key index hold.
 class BackpressureTest {
-    private static final IndexLimits INDEX = new IndexLimits(32, 2_000, 4096, 1 << 20, 1_000, 256);
+    private static final IndexLimits INDEX = new IndexLimits(32, 5_000, 4096, 1 << 20, 1_000, 256);
 
     private final InMemoryCluster cluster = new InMemoryCluster("a", "b", "c");
     private InMemoryCluster.One leader;

@@ -2,16 +2,12 @@ package dev.cetera.node.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
-import dev.cetera.api.etcdserverpb.RequestOp;
-import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.InMemoryCluster.One;
 import dev.cetera.node.spi.NodeLimits;
@@ -134,33 +130,6 @@ class MemoryLimitTest {
     }
 
     @Test
-    void aLeaseTakesOnlyAsManyKeysAsCanBeDeletedAtOnce() throws Exception {
-        start(LIMIT, LIMIT, LIMIT);
-        var follower = cluster.follower();
-        assertThat(ask(follower, SteppedEngine.grant(7, 600))).isEmpty();
-        assertThat(ask(follower, SteppedEngine.grant(8, 600))).isEmpty();
-        for (int i = 0; ask(follower, SteppedEngine.put(key(i), "", 7)).isEmpty(); i++) {
-            assertThat(i).isLessThan(100);
-        }
-        follower.stop();
-        follower.start();
-        cluster.pass(2000);
-
-        var put = SteppedEngine.put("k", "", 7);
-        var inner = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put.getPut()));
-        var nested = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(inner));
-        assertThat(ask(follower, put)).containsExactly(Refusal.NO_MEMORY);
-        assertThat(ask(follower, InternalRaftRequest.newBuilder().setTxn(nested)))
-                .containsExactly(Refusal.NO_MEMORY);
-        assertThat(ask(follower, SteppedEngine.put("k", "", 8))).isEmpty();
-
-        var delete = DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key(0)));
-        assertThat(ask(follower, InternalRaftRequest.newBuilder().setDeleteRange(delete)))
-                .isEmpty();
-        assertThat(ask(follower, put)).isEmpty();
-    }
-
-    @Test
     void aBurstThroughAllMembersStaysWithinTheLimit() throws Exception {
         start(LIMIT, LIMIT, LIMIT);
         var refusals = new ArrayList<Refusal>();
@@ -187,13 +156,13 @@ class MemoryLimitTest {
     }
 
     @Test
-    void aMemberWithLessMemoryStopsALeaseFromGrowingThroughTheOthers() throws Exception {
-        start(LIMIT, 100 * LIMIT, 100 * LIMIT);
-        assertThat(ask(cluster.one("b"), SteppedEngine.grant(7, 600))).isEmpty();
-        for (int i = 0; i < 70; i++) {
-            var _ = ask(cluster.one("b"), SteppedEngine.put(key(i), "", 7));
+    void theKeysOfALeaseDoNotCountTowardTheLimit() throws Exception {
+        start(10 * LIMIT, 100 * LIMIT, 100 * LIMIT);
+        assertThat(ask(cluster.one("a"), SteppedEngine.grant(7, 600))).isEmpty();
+        for (int i = 0; i < 700; i++) {
+            assertThat(ask(cluster.one(i % 2 == 0 ? "a" : "b"), SteppedEngine.put(key(i), "", 7)))
+                    .isEmpty();
         }
-        assertThat(cluster.one("b").engine().machine().alarms().raised(AlarmType.NOSPACE))
-                .isTrue();
+        assertThat(cluster.one("a").engine().machine().alarms().list()).isEmpty();
     }
 }

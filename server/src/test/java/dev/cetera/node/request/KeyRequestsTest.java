@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Compare;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
-import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
@@ -15,14 +13,11 @@ import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
 import dev.cetera.node.BlockingExecutor;
-import dev.cetera.node.Caller;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.StreamedRange;
-import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.engine.SteppedEngine.Kept;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.schema.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,68 +68,6 @@ class KeyRequestsTest {
                     .singleElement()
                     .satisfies(
                             done -> assertThat(done.getHeader().getRevision()).isEqualTo(4));
-        }
-    }
-
-    private static DeleteRangeRequest.Builder deletion(String from, String end) {
-        return DeleteRangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(from))
-                .setRangeEnd(ByteString.copyFromUtf8(end));
-    }
-
-    private static RequestOp op(DeleteRangeRequest.Builder deletion) {
-        return RequestOp.newBuilder().setRequestDeleteRange(deletion).build();
-    }
-
-    /// Each takes memory until the file has it, on every member.
-    @Test
-    void aDeletionOfTooManyKeysIsNotProposed() throws Exception {
-        try (var member = SteppedEngine.started(new FakeDisk(1))) {
-            for (char key = 'a'; key <= 'k'; key++) {
-                member.put(String.valueOf(key), "1");
-            }
-            member.settle();
-            long applied = member.engine.appliedIndex();
-            var machine = member.engine.machine();
-            var work = new BlockingExecutor(Runnable::run, member.fatal::add);
-            var keys = new KeyRequests(
-                    machine,
-                    new RaftRequests(member.engine),
-                    work,
-                    member.time(),
-                    NodeMetrics.NONE,
-                    new SlowRequestLogger(Long.MAX_VALUE),
-                    10);
-            var authorizer = new Authorizer(machine, new Caller.Anonymous());
-            var deleted = new Kept<DeleteRangeResponse>();
-            var done = new Kept<TxnResponse>();
-            var half = op(deletion("a", "f"));
-            var rest = op(deletion("f", "z"));
-
-            keys.deleteRange(authorizer, deletion("a", "z").build(), deleted);
-            keys.txn(
-                    authorizer,
-                    TxnRequest.newBuilder().addSuccess(half).addSuccess(rest).build(),
-                    done);
-            var nested = TxnRequest.newBuilder().addFailure(rest);
-            keys.txn(
-                    authorizer,
-                    TxnRequest.newBuilder()
-                            .addSuccess(half)
-                            .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
-                            .build(),
-                    done);
-            member.settle();
-            assertThat(deleted.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
-            assertThat(done.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE, Refusal.REQUEST_TOO_LARGE);
-            assertThat(member.engine.appliedIndex()).isEqualTo(applied);
-
-            keys.deleteRange(authorizer, deletion("b", "z").build(), deleted);
-            member.settle();
-            assertThat(deleted.values)
-                    .singleElement()
-                    .satisfies(answer -> assertThat(answer.getDeleted()).isEqualTo(10));
-            assertThat(member.fatal).isEmpty();
         }
     }
 

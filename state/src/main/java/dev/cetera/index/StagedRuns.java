@@ -1,0 +1,85 @@
+package dev.cetera.index;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The runs of one revision that is too large for a memtable, while it is being added. No checkpoint names them, so a
+/// start after a crash deletes them. Confined to one thread.
+final class StagedRuns {
+    /// The number of runs of one size that are merged into one. It bounds the runs that a lookup must search.
+    private static final int FAN_IN = 16;
+
+    private static final long NOTHING_PURGED = -1;
+
+    private final IndexDirectory directory;
+
+    /// Newest first.
+    private final List<Run> runs = new ArrayList<>();
+
+    private long added;
+
+    StagedRuns(IndexDirectory directory) {
+        this.directory = directory;
+    }
+
+    /// Returns the runs, newest first.
+    List<Run> runs() {
+        return runs;
+    }
+
+    /// Writes a memtable, which must have an entry of the revision.
+    void add(MemTable.Root table) throws IOException {
+        runs.addFirst(write(List.of(table)));
+        for (long count = ++added; count % FAN_IN == 0; count /= FAN_IN) {
+            mergeNewest(FAN_IN);
+        }
+    }
+
+    /// Merges all runs into one.
+    void mergeAll() throws IOException {
+        if (runs.size() > 1) {
+            mergeNewest(runs.size());
+        }
+    }
+
+    private void mergeNewest(int count) throws IOException {
+        runs.add(count, write(runs.subList(0, count)));
+        for (int i = 0; i < count; i++) {
+            deleteNewest();
+        }
+    }
+
+    private Run write(List<? extends Layer> inputs) throws IOException {
+        try (var output = directory.create()) {
+            var _ = new Merge(inputs, output, NOTHING_PURGED).step(Long.MAX_VALUE);
+            var run = output.finish();
+            if (run == null) {
+                throw new IllegalStateException("a staged run has no entry");
+            }
+            return run;
+        }
+    }
+
+    private void deleteNewest() throws IOException {
+        var run = runs.removeFirst();
+        try {
+            directory.delete(run.number());
+        } finally {
+            run.release();
+        }
+    }
+
+    /// Closes and deletes the files.
+    void delete() throws IOException {
+        while (!runs.isEmpty()) {
+            deleteNewest();
+        }
+    }
+
+    /// Closes the files without deleting them.
+    void release() {
+        runs.forEach(Run::release);
+        runs.clear();
+    }
+}
