@@ -112,9 +112,7 @@ public final class Lessor {
     }
 
     /// Returns the keys attached to a lease, in the order in which every member deletes them; none if the lease does
-    /// not exist. They are read in pages as the iteration proceeds, so a key that is attached or detached meanwhile
-    may
-    /// be absent or present.
+    /// not exist. They are read in pages, so a key that is attached or detached meanwhile may be absent or present.
     public Iterable<byte[]> keys(long id) {
         return () -> new PagedKeys(from -> keys(id, from, KEYS_PER_PAGE));
     }

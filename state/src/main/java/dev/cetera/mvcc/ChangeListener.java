@@ -6,8 +6,7 @@ import java.util.function.Consumer;
 /// visible in the store, and the client's response is sent next.
 @FunctionalInterface
 public interface ChangeListener extends Consumer<Changes> {
-    /// Called when the store has advanced to `revision`, which is already visible, by changes that are not in memory: a
-    /// snapshot has replaced it, or a transaction has spilled. They are not delivered; they can be read from the
-    store.
+    /// Called when the store has advanced to `revision`, which is already visible, by changes that are not in memory:
+    /// a snapshot has replaced it, or a transaction has spilled. The listener can read them from the store.
     default void restart(long revision) {}
 }
