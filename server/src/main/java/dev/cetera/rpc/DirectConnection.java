@@ -7,13 +7,14 @@ import org.jspecify.annotations.Nullable;
 /// Direct access to a call's connection, for sending messages in bulk. grpc-java handles messages one at a time, with
 /// an overhead of several times the cost of the message itself. Thread-safe.
 public interface DirectConnection extends ChunkedResponseSink {
-    /// Messages in gRPC wire format, in arrays that must not be modified afterward.
+    /// Messages in gRPC wire format, in arrays that must not be modified afterward. The last message may be
+    /// incomplete; the following instances then hold the rest of it and nothing else.
     ///
     /// @param before the leading arrays; empty unless there are large messages, which may be shared with other
     ///     streams
     /// @param bytes the last array, which may have unused space at its end
     /// @param length the number of bytes used in the last array
-    /// @param number the number of messages
+    /// @param number the number of messages that begin here
     record Frames(List<byte[]> before, byte[] bytes, int length, int number) {
         /// The size of the prefix of each message: the compressed flag, always 0 here, and a four-byte length.
         public static final int PREFIX_BYTES = 5;

@@ -17,6 +17,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +32,9 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     /// The chunk size of a large range response.
     private static final int CHUNK_BYTES = 64 * 1024;
 
+    /// A message for the client; `partial` if more of it follows.
+    private record Response(byte[] bytes, boolean partial) {}
+
     private final MethodDescriptor<Q, A> method;
     private final @Nullable HandlerRegistry services;
     private final Metadata identity;
@@ -43,7 +47,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
     // State confined to the client's context
     private ClientCall.Listener<A> listener = new ClientCall.Listener<>() {};
-    private final Queue<byte[]> responseQueue = new ArrayDeque<>();
+    private final Queue<Response> responseQueue = new ArrayDeque<>();
     private int requestedResponses;
     private @Nullable Status status;
     private Metadata trailers = new Metadata();
@@ -152,7 +156,12 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     private void deliver() {
         while (requestedResponses > 0 && !responseQueue.isEmpty()) {
             requestedResponses--;
-            listener.onMessage(method.parseResponse(new ByteArrayMessage(responseQueue.remove())));
+            var next = responseQueue.remove();
+            if (next.partial()) {
+                ((InProcessChannel.PartListener) listener).onPart(next.bytes());
+            } else {
+                listener.onMessage(method.parseResponse(new ByteArrayMessage(next.bytes())));
+            }
         }
         if (requestedResponses > 0 && chunkSource != null && !awaitingChunk) {
             awaitingChunk = true;
@@ -196,7 +205,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
                 if (from == null) {
                     return; // the response was dropped in the meantime
                 }
-                responseQueue.add(Arrays.copyOf(piece, length));
+                responseQueue.add(new Response(Arrays.copyOf(piece, length), false));
                 if (last) {
                     chunkSource = null;
                     from.sent();
@@ -215,8 +224,13 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /// Passes a service's large range response to a caller that consumes it in encoded chunks.
-    private final class ChunkedSink implements ChunkedResponseSink {
+    /// Passes a service's large responses to a caller that consumes them in encoded chunks.
+    private final class ChunkedSink implements ChunkedResponseSink, PartialMessageSink {
+        @Override
+        public void sendPart(byte[] part) {
+            Objects.requireNonNull(serverSide).respond(new Response(part, true));
+        }
+
         @Override
         public int beginning() {
             return 1;
@@ -370,14 +384,16 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         @Override
         public void sendMessage(S message) {
-            if (cancelled) {
-                return;
+            if (!cancelled) {
+                respond(new Response(bytes(serverMethod.streamResponse(message)), false));
             }
-            var bytes = bytes(serverMethod.streamResponse(message));
+        }
+
+        void respond(Response response) {
             demand.decrementAndGet();
             toCaller.execute(() -> {
                 if (status == null) {
-                    responseQueue.add(bytes);
+                    responseQueue.add(response);
                     deliver();
                 }
             });

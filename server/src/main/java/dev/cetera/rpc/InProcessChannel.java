@@ -33,6 +33,13 @@ public final class InProcessChannel {
         }
     };
 
+    /// A listener that consumes the large messages of a streaming call in parts, with [#BYTES] as its marshaller.
+    public interface PartListener {
+        /// Receives a part that ends at a field boundary. It counts as one of the requested messages. The last part
+        /// arrives as a message.
+        void onPart(byte[] part);
+    }
+
     private volatile @Nullable HandlerRegistry services;
 
     /// Sets the services to call. Until then, every call fails as it would on a stopped member.

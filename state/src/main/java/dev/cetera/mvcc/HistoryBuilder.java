@@ -5,35 +5,44 @@ import java.util.List;
 
 /// Builds a [History] change by change, within size limits. Confined to one thread.
 final class HistoryBuilder {
+    /// The heap that a change takes besides its key-value, here and in the caller.
+    private static final long CHANGE_OVERHEAD_BYTES = 128;
+
     private final long revision;
-    private final int maxRevisions;
-    private final long maxBytes;
+    private final History.Limits limits;
     private final List<Changes> changes = new ArrayList<>();
     private List<Event> events = new ArrayList<>();
     private long main;
     private long next;
     private long bytes;
+    private long revisionBytes;
 
-    HistoryBuilder(long revision, int maxRevisions, long maxBytes) {
+    HistoryBuilder(long revision, History.Limits limits) {
         this.revision = revision;
-        this.maxRevisions = maxRevisions;
-        this.maxBytes = maxBytes;
+        this.limits = limits;
         next = revision + 1;
     }
 
-    /// Adds the log's current change. Returns false, without adding it, if it starts a revision beyond the limits.
+    /// Adds the log's current change. Returns false if its revision is beyond the limits, and omits that revision.
     boolean add(RevisionLog log) {
         if (log.main() != main) {
-            if (!events.isEmpty() && (changes.size() + 1 >= maxRevisions || bytes >= maxBytes)) {
+            if (!events.isEmpty() && (changes.size() + 1 >= limits.revisions() || bytes >= limits.bytes())) {
                 next = log.main();
                 return false;
             }
             closeRevision();
             main = log.main();
         }
-        var kv = log.eventKeyValue();
-        bytes += kv.encoded().length;
-        events.add(new Event(log.isTombstone() ? Event.Type.DELETE : Event.Type.PUT, kv));
+        var event = log.event();
+        long eventBytes = CHANGE_OVERHEAD_BYTES + event.kv().encoded().length;
+        bytes += eventBytes;
+        revisionBytes += eventBytes;
+        if (revisionBytes > limits.revisionBytes()) {
+            events.clear();
+            next = main;
+            return false;
+        }
+        events.add(event);
         return true;
     }
 
@@ -46,6 +55,7 @@ final class HistoryBuilder {
         if (!events.isEmpty()) {
             changes.add(new Changes(main, List.copyOf(events)));
             events = new ArrayList<>();
+            revisionBytes = 0;
         }
     }
 }

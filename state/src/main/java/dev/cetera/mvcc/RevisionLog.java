@@ -38,13 +38,21 @@ final class RevisionLog implements Closeable {
     private KeyValue current = KeyValue.of(new byte[0]);
 
     RevisionLog(View view, Store store, long fromRevision) throws IOException {
+        this(view, store, store.snapshot(), new Revision(Math.max(0, fromRevision), 0));
+    }
+
+    /// Starts at any change of a revision.
+    ///
+    /// @param snapshot opened after the view was retained; closing the log closes it
+    RevisionLog(View view, Store store, Snapshot snapshot, Revision start) throws IOException {
         this.view = view;
-        var first = Math.max(0, fromRevision);
+        this.snapshot = snapshot;
+        var first = start.main();
         verifier = store.verifier();
-        from = Revision.putKey(first, 0);
-        nextInTail = view.tail().position(first);
-        lastInBackend = Math.min(view.revision(), view.tail().firstMain() - 1);
-        snapshot = store.snapshot();
+        from = start.key();
+        var tail = view.tail();
+        nextInTail = (int) Math.min(tail.position(first) + start.sub(), tail.position(first + 1));
+        lastInBackend = Math.min(view.revision(), tail.firstMain() - 1);
         long incomplete = Math.max(store.view().compactRevision(), store.irregularRevision());
         firstComplete = Math.max(first, Math.clamp(incomplete, 1, Long.MAX_VALUE - 1) + 1);
         cursor = first <= lastInBackend ? snapshot.cursor(Bucket.KEY) : null;
@@ -83,7 +91,8 @@ final class RevisionLog implements Closeable {
             current = KeyValue.of(records.value());
             var _ = verifier.verify(view.index(), found, current);
         }
-        var expected = before == null || before.main() < firstComplete ? new Revision(firstComplete - 1, 0) : before;
+        var last = before == null ? beforeStart() : before;
+        var expected = last.main() < firstComplete ? new Revision(firstComplete - 1, 0) : last;
         if (revision.main() >= firstComplete && firstComplete <= lastInBackend && !revision.follows(expected)) {
             throw revision.main() == expected.main()
                     ? verifier.missing(expected.main(), expected.sub() + 1)
@@ -92,6 +101,12 @@ final class RevisionLog implements Closeable {
         key = found;
         previous = revision;
         return revision.main() <= lastInBackend;
+    }
+
+    /// Returns a revision that the first record may follow.
+    private Revision beforeStart() {
+        var start = Revision.of(from);
+        return start.sub() == 0 ? new Revision(start.main() - 1, 0) : new Revision(start.main(), start.sub() - 1);
     }
 
     /// Where gaps are normal, a damaged revision could hide a record just before the start. That one is verified too.
@@ -131,8 +146,11 @@ final class RevisionLog implements Closeable {
     }
 
     /// Returns the current change as sent in a watch event.
-    KeyValue eventKeyValue() {
-        return cursor != null && isTombstone() ? KeyValue.deleted(current.key(), main()) : current;
+    Event event() {
+        if (!isTombstone()) {
+            return new Event(Event.Type.PUT, current);
+        }
+        return new Event(Event.Type.DELETE, cursor == null ? current : KeyValue.deleted(current.key(), main()));
     }
 
     @Override

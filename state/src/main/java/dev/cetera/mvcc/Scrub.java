@@ -1,5 +1,6 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.schema.Revision;
 import java.io.IOException;
 
 /// One pass that verifies the checksums of the whole backend, in steps. It holds nothing between steps, and ends at the
@@ -10,20 +11,20 @@ public final class Scrub {
 
     private final Store store;
     private final long lastRevision;
-    private long nextRevision;
+    private Revision next = new Revision(0, 0);
 
     public Scrub(Store store) {
         this.store = store;
         this.lastRevision = store.view().revision();
     }
 
-    /// Verifies whole revisions until they amount to `bytes`.
+    /// Verifies records until they amount to `bytes`.
     ///
     /// @return true if there is more to do
     /// @throws dev.cetera.disk.CorruptionException at a mismatch
     public boolean step(long bytes) throws IOException {
-        nextRevision = store.withView(view -> verify(view, bytes));
-        if (nextRevision <= lastRevision) {
+        next = store.withView(view -> verify(view, bytes));
+        if (next.main() <= lastRevision) {
             return true;
         }
         try (var file = store.snapshot()) {
@@ -33,19 +34,18 @@ public final class Scrub {
     }
 
     /// Returns the revision at which to continue.
-    private long verify(View view, long bytes) throws IOException {
-        try (var log = new RevisionLog(view, store, nextRevision)) {
+    private Revision verify(View view, long bytes) throws IOException {
+        try (var log = new RevisionLog(view, store, store.snapshot(), next)) {
             if (!log.isOf(view)) {
-                return nextRevision;
+                return next;
             }
-            long read = 0;
-            for (long main = -1; log.next(); main = log.main()) {
-                if (read >= bytes && main >= 0 && log.main() != main) {
-                    return log.main();
+            for (long read = 0; log.next(); ) {
+                if (read > 0 && read >= bytes) {
+                    return new Revision(log.main(), log.sub());
                 }
                 read += RECORD_OVERHEAD_BYTES + log.stored().encoded().length;
             }
-            return Long.MAX_VALUE;
+            return new Revision(Long.MAX_VALUE, 0);
         }
     }
 }

@@ -419,23 +419,29 @@ public final class Store implements Closeable {
         return read(current -> RangeCursor.of(this, current, query, shape, keep));
     }
 
-    /// Returns the changes from a revision on, limited to `maxRevisions` revisions or about `maxBytes` bytes of
-    /// key-values, but at least one revision if there is any. The cost is proportional to the result, however old
-    /// it is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an
-    /// empty result.
-    public Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException {
+    /// Returns the changes from a revision on, within limits. The cost is proportional to the result, however old it
+    /// is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an empty
+    /// result.
+    public Outcome<History> history(long fromRevision, History.Limits bounds) throws IOException {
         return untilDone(current -> {
-            var result = history(current, fromRevision, maxRevisions, maxBytes);
+            var result = history(current, fromRevision, bounds);
             return current.isCurrent() ? result : null;
         });
     }
 
+    /// Opens the changes that one revision of any size made to a range. The caller must close them.
+    ///
+    /// @param end as in [RangeQuery]
+    public Outcome<RevisionChanges> changes(long revision, byte[] key, byte[] end) throws IOException {
+        return read(current -> StoredRevision.open(this, current, revision, key, RangeQuery.exclusiveEnd(key, end)));
+    }
+
     /// Reads the history from one view. The result is invalid if the view is no longer current afterward.
-    Outcome<History> history(View current, long fromRevision, int maxRevisions, long maxBytes) throws IOException {
+    Outcome<History> history(View current, long fromRevision, History.Limits bounds) throws IOException {
         if (fromRevision < current.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var historyBuilder = new HistoryBuilder(current.revision(), maxRevisions, maxBytes);
+        var historyBuilder = new HistoryBuilder(current.revision(), bounds);
         try (var changes = new RevisionLog(current, this, fromRevision)) {
             // A compaction accepted after the view was taken may have removed records before the log was opened.
             if (fromRevision < view.compactRevision()) {

@@ -2,56 +2,49 @@ package dev.cetera.watch;
 
 import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RevisionChanges;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/// One page of history for the unsynced watchers of one stream, from the earliest revision that any of them needs, up
+/// One page of history for some unsynced watchers of one stream, from the earliest revision that any of them needs, up
 /// to the limits. Watchers with the same range, filter and next revision share a group, and thus one encoding.
 /// Revisions before the first change that affects any of them are skipped, however many there are: after a restart,
 /// thousands of streams resume watches on keys that rarely change.
 ///
-/// Ownership passes between threads: the hub creates the page, any one thread calls [#read], and the hub takes it back
-/// in [WatchHub#caughtUp]. No watcher advances until the hub delivers the page, so it may be dropped at any time.
-public final class CatchUp {
+/// A page ends before a large revision. One that starts there covers only that revision, and reads it for each group
+/// separately, so that only the group's own events are in memory.
+///
+/// No watcher advances until the hub delivers the page, so it may be dropped at any time.
+final class CatchUp extends StoreRead {
     /// The watchers of one stream that need the same events.
     static final class Group {
         final WatcherGroup watcherGroup;
         final long next;
         final List<Watcher> watchers = new ArrayList<>(1);
         private final EventCollector eventCollector = new EventCollector();
-        private Events events = Events.NONE;
-        private EventCollector.Status status = EventCollector.Status.KEPT;
-        private long tooLargeAt = WatchStream.NO_REVISION;
+
+        /// Null if the page had no capacity for them.
+        @Nullable
+        Events events;
+
+        /// Whether the events exceed a page even alone, so that each watcher needs a [Transfer].
+        boolean needsTransfer;
 
         Group(WatcherGroup watcherGroup, long next) {
             this.watcherGroup = watcherGroup;
             this.next = next;
         }
-
-        Events events() {
-            return events;
-        }
-
-        EventCollector.Status status() {
-            return status;
-        }
-
-        /// See [EventCollector#tooLargeAt].
-        long tooLargeAt() {
-            return tooLargeAt;
-        }
     }
 
     private record GroupKey(WatcherGroup watcherGroup, long next) {}
 
-    private final WatchStream stream;
     private final EventRing ring;
     private final HistorySource historySource;
     private final WatchLimits limits;
-    private final long budgetBytes;
     private final EventBudget eventBudget;
     private final List<Group> groups;
     private final long from;
@@ -60,29 +53,32 @@ public final class CatchUp {
     /// The last revision that may be read for this page.
     private final long last;
 
+    private final boolean startsAtLargeRevision;
+
     // Results of read()
     private long end;
     private long compacted;
     private long bytes;
+    private long largeRevision = WatchStream.NO_REVISION;
 
     /// @param budgetBytes the page's [EventBudget], in bytes
     CatchUp(
-            WatchStream stream,
+            List<Watcher> watchers,
+            LargeRevisions largeRevisions,
             EventRing ring,
             HistorySource historySource,
             WatchLimits limits,
             long to,
             long budgetBytes) {
-        this.stream = stream;
+        super(watchers.getFirst().stream);
         this.ring = ring;
         this.historySource = historySource;
         this.limits = limits;
-        this.budgetBytes = budgetBytes;
         this.eventBudget = new EventBudget(budgetBytes);
         // Keeps the watchers' order, so that a simulation seed always produces the same order of responses.
         Map<GroupKey, Group> byKey = new LinkedHashMap<>();
         long earliest = Long.MAX_VALUE;
-        for (var watcher : stream.unsynced) {
+        for (var watcher : watchers) {
             earliest = Math.min(earliest, watcher.next);
             byKey.computeIfAbsent(
                             new GroupKey(watcher.watcherGroup, watcher.next),
@@ -93,20 +89,26 @@ public final class CatchUp {
         this.groups = List.copyOf(byKey.values());
         this.from = earliest;
         this.to = to;
-        this.last = Math.min(Math.min(to, earliest + limits.pageRevisions() - 1), stream.endOfPage(earliest));
+        long large = largeRevisions.firstFrom(earliest);
+        this.startsAtLargeRevision = large == earliest;
+        this.last = Math.min(Math.min(to, earliest + limits.pageRevisions() - 1), Math.max(earliest, large - 1));
         this.end = earliest - 1;
     }
 
-    /// Reads the page. May block on disk I/O.
+    @Override
     public void read() throws IOException {
+        if (ring.get(from) == null) {
+            end = lastSkippableRevision();
+        }
+        if (startsAtLargeRevision && end < from) {
+            readLargeRevision();
+            return;
+        }
         var matcher = new KeyMatcher<Group>();
         for (var group : groups) {
             if (group.next <= last) {
                 matcher.add(group.watcherGroup.range(), group);
             }
-        }
-        if (ring.get(from) == null) {
-            end = lastSkippableRevision();
         }
         long skippedTo = end;
         readRing(matcher);
@@ -114,9 +116,36 @@ public final class CatchUp {
             readHistory(matcher);
         }
         for (var group : groups) {
-            group.status = group.eventCollector.status();
-            group.tooLargeAt = group.eventCollector.tooLargeAt();
-            group.events = group.eventCollector.take();
+            long tooLargeAt = group.eventCollector.tooLargeAt();
+            group.events = tooLargeAt == WatchStream.NO_REVISION ? group.eventCollector.events() : null;
+            largeRevision = Math.min(largeRevision, tooLargeAt);
+        }
+    }
+
+    /// Reads the groups in turn until the page is full. The first one has the whole page, so it is either served or
+    /// needs a transfer.
+    private void readLargeRevision() throws IOException {
+        end = from;
+        long examined = 0;
+        for (var group : groups) {
+            if (group.next != from || examined >= limits.scanSteps() || bytes >= limits.pageBytes()) {
+                continue;
+            }
+            var range = group.watcherGroup.range();
+            if (!(historySource.changes(from, range) instanceof Outcome.Done<RevisionChanges>(var changes))) {
+                compacted = historySource.compacted();
+                return;
+            }
+            try (var events = new RevisionEvents(changes, group.watcherGroup.view())) {
+                var found = events.next(limits.pageBytes() - bytes, limits.scanSteps());
+                if (!events.isAtEnd()) {
+                    group.needsTransfer = examined == 0;
+                    return;
+                }
+                group.events = found;
+                bytes += found.size();
+                examined += 1 + events.examined();
+            }
         }
     }
 
@@ -145,9 +174,13 @@ public final class CatchUp {
     }
 
     private void readHistory(KeyMatcher<Group> matcher) throws IOException {
-        switch (historySource.history(end + 1, (int) (last - end), limits.pageBytes())) {
+        var bounds = new History.Limits((int) (last - end), limits.pageBytes(), limits.mostBytes() / 2);
+        switch (historySource.history(end + 1, bounds)) {
             case Outcome.Refused<History> _ -> compacted = historySource.compacted();
             case Outcome.Done<History>(var history) -> {
+                if (history.changes().isEmpty() && history.next() <= history.revision()) {
+                    largeRevision = history.next();
+                }
                 end = Math.min(last, history.next() - 1);
                 for (var changes : history.changes()) {
                     if (changes.revision() > last || bytes >= limits.pageBytes()) {
@@ -168,19 +201,10 @@ public final class CatchUp {
             for (var group : matched) {
                 var eventFilter = group.watcherGroup.view();
                 if (batch.revision() >= group.next && eventFilter.shows(change.type())) {
-                    bytes += group.eventCollector.add(
-                            change, eventFilter, historySource, limits.mostBytes(), eventBudget);
+                    bytes += group.eventCollector.add(change, eventFilter, historySource, eventBudget);
                 }
             }
         }
-    }
-
-    WatchStream stream() {
-        return stream;
-    }
-
-    long budgetBytes() {
-        return budgetBytes;
     }
 
     List<Group> groups() {
@@ -195,5 +219,10 @@ public final class CatchUp {
     /// Returns the compact revision if a compaction prevented reading the page, otherwise 0.
     long compacted() {
         return compacted;
+    }
+
+    /// Returns the first revision that turned out to be large, or [WatchStream#NO_REVISION].
+    long largeRevision() {
+        return largeRevision;
     }
 }

@@ -44,13 +44,13 @@ final class Change {
     /// Returns the encoding of this change for a filter. A compacted previous value is omitted even if it is still
     /// cached; otherwise the result would depend on the garbage collector.
     EncodedEvent encoded(EventFilter eventFilter, HistorySource historySource) throws IOException {
-        return eventFilter.previous() && !createsKey() && kv.modRevision() > historySource.compacted()
+        return eventFilter.previous() && !createsKey(type, kv) && kv.modRevision() > historySource.compacted()
                 ? withPrevious(historySource)
                 : plain();
     }
 
     /// A new key has no previous value, even if the same transaction has deleted an older key of that name.
-    private boolean createsKey() {
+    static boolean createsKey(Event.Type type, KeyValue kv) {
         return type == Event.Type.PUT && kv.createRevision() == kv.modRevision();
     }
 

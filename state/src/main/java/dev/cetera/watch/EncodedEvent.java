@@ -55,6 +55,18 @@ final class EncodedEvent {
         return new EncodedEvent(head, kv, middle, last);
     }
 
+    /// Returns the size of an event without encoding it.
+    ///
+    /// @param previousBytes 0 if there is no previous key-value
+    static long size(Event.Type type, int kvBytes, int previousBytes) {
+        int body = (type == Event.Type.DELETE ? 2 : 0) + fieldSize(kvBytes);
+        return fieldSize(previousBytes == 0 ? body : body + fieldSize(previousBytes));
+    }
+
+    private static int fieldSize(int length) {
+        return 1 + varintSize(length) + length;
+    }
+
     byte[] key() {
         return KeyValue.of(kv).key();
     }

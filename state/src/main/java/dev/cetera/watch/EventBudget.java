@@ -19,10 +19,6 @@ final class EventBudget {
         return true;
     }
 
-    void release(long bytes) {
-        remaining += bytes;
-    }
-
     /// Resets the budget for the next round.
     void renew(long bytes) {
         remaining = bytes;

@@ -85,7 +85,7 @@ public final class EventRing {
         }
     }
 
-    /// Empties the ring and continues after `revision`. Called when the store's contents have been replaced.
+    /// Empties the ring and continues after `revision`. The revisions up to there are only in the store.
     public void restart(long revision) {
         while (oldest <= newest) {
             dropOldest();

@@ -37,6 +37,11 @@ public final class Events {
         this.size = sum;
     }
 
+    /// Returns the events of several parts, in order.
+    public static Events concat(List<Events> parts) {
+        return new Events(parts.stream().flatMap(part -> part.list.stream()).toList());
+    }
+
     public int count() {
         return list.size();
     }

@@ -2,6 +2,7 @@ package dev.cetera.watch;
 
 import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RevisionChanges;
 import dev.cetera.mvcc.Store;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;
@@ -13,7 +14,10 @@ public interface HistorySource {
     long compacted();
 
     /// See [Store#history].
-    Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException;
+    Outcome<History> history(long fromRevision, History.Limits limits) throws IOException;
+
+    /// See [Store#changes].
+    Outcome<RevisionChanges> changes(long revision, KeyRange range) throws IOException;
 
     /// See [Store#firstChange].
     long firstChange(KeyRange range, long fromRevision, int mostKeys) throws IOException;
@@ -30,8 +34,13 @@ public interface HistorySource {
             }
 
             @Override
-            public Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException {
-                return store.history(fromRevision, maxRevisions, maxBytes);
+            public Outcome<History> history(long fromRevision, History.Limits limits) throws IOException {
+                return store.history(fromRevision, limits);
+            }
+
+            @Override
+            public Outcome<RevisionChanges> changes(long revision, KeyRange range) throws IOException {
+                return store.changes(revision, range.key(), range.rangeEnd());
             }
 
             @Override

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The keys that a watch covers, in unsigned byte order: a single key, a half-open interval, or all keys from a given
 /// key on. Immutable, with value equality.
-public final class KeyRange {
+public final class KeyRange implements Comparable<KeyRange> {
     private static final byte[] FIRST_KEY = {0};
     private static final byte[] NO_END = {};
     private static final byte[] OPEN_END = {0};
@@ -30,6 +30,10 @@ public final class KeyRange {
         }
         boolean open = rangeEnd.length == 1 && rangeEnd[0] == 0;
         return new KeyRange(from, open ? null : rangeEnd, false);
+    }
+
+    static KeyRange single(byte[] key) {
+        return new KeyRange(key, null, true);
     }
 
     /// Returns the first key, in request format.
@@ -69,6 +73,18 @@ public final class KeyRange {
     /// Returns whether `key` is before `end`. A null `end` is after all keys.
     static boolean before(byte[] key, byte @Nullable [] end) {
         return end == null || Arrays.compareUnsigned(key, end) < 0;
+    }
+
+    /// Orders by the first key, then by the end. Hash maps rely on it to stay fast if clients choose colliding keys.
+    @Override
+    public int compareTo(KeyRange other) {
+        int order = Arrays.compareUnsigned(from, other.from);
+        if (order != 0 || single != other.single) {
+            return order != 0 ? order : Boolean.compare(other.single, single);
+        }
+        return to == null || other.to == null
+                ? Boolean.compare(to == null, other.to == null)
+                : Arrays.compareUnsigned(to, other.to);
     }
 
     @Override

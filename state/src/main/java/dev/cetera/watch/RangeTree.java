@@ -1,6 +1,5 @@
 package dev.cetera.watch;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -17,8 +16,8 @@ final class RangeTree<T> {
 
     private static final class Node<T> {
         final KeyRange range;
-        final long priority;
-        final List<T> items = new ArrayList<>(1);
+        final int priority;
+        List<T> items;
 
         @Nullable
         Node<T> left;
@@ -28,7 +27,8 @@ final class RangeTree<T> {
         /// The maximum end in this subtree; null if unbounded.
         byte @Nullable [] furthest;
 
-        Node(KeyRange range, long priority) {
+        Node(KeyRange range, int priority, List<T> items) {
+            this.items = items;
             this.range = range;
             this.priority = priority;
             this.furthest = range.to();
@@ -46,30 +46,37 @@ final class RangeTree<T> {
         }
     }
 
-    void add(KeyRange range, T item) {
-        root = add(root, range, item);
+    /// Returns the items of exactly this range.
+    List<T> get(KeyRange range) {
+        for (var node = root; node != null; ) {
+            int order = range.compareTo(node.range);
+            if (order == 0) {
+                return node.items;
+            }
+            node = order < 0 ? node.left : node.right;
+        }
+        return List.of();
     }
 
-    void remove(KeyRange range, T item) {
-        root = remove(root, range, item);
+    /// Replaces the items of a range.
+    void put(KeyRange range, List<T> items) {
+        root = items.isEmpty() ? remove(root, range) : add(root, range, items);
     }
 
     void match(byte[] key, Consumer<T> found) {
         match(root, key, found);
     }
 
-    private Node<T> add(@Nullable Node<T> node, KeyRange range, T item) {
+    private Node<T> add(@Nullable Node<T> node, KeyRange range, List<T> items) {
         if (node == null) {
-            var created = new Node<T>(range, priorities.nextLong());
-            created.items.add(item);
-            return created;
+            return new Node<>(range, priorities.nextInt(), items);
         }
-        int order = compare(range, node.range);
+        int order = range.compareTo(node.range);
         var top = node;
         if (order == 0) {
-            node.items.add(item);
+            node.items = items;
         } else if (order < 0) {
-            var child = add(node.left, range, item);
+            var child = add(node.left, range, items);
             node.left = child;
             if (child.priority > node.priority) {
                 node.left = child.right;
@@ -77,7 +84,7 @@ final class RangeTree<T> {
                 top = child;
             }
         } else {
-            var child = add(node.right, range, item);
+            var child = add(node.right, range, items);
             node.right = child;
             if (child.priority > node.priority) {
                 node.right = child.left;
@@ -90,19 +97,18 @@ final class RangeTree<T> {
         return top;
     }
 
-    private @Nullable Node<T> remove(@Nullable Node<T> node, KeyRange range, T item) {
+    private @Nullable Node<T> remove(@Nullable Node<T> node, KeyRange range) {
         if (node == null) {
             return null;
         }
-        int order = compare(range, node.range);
+        int order = range.compareTo(node.range);
         if (order == 0) {
-            node.items.remove(item);
-            return node.items.isEmpty() ? merge(node.left, node.right) : node;
+            return merge(node.left, node.right);
         }
         if (order < 0) {
-            node.left = remove(node.left, range, item);
+            node.left = remove(node.left, range);
         } else {
-            node.right = remove(node.right, range, item);
+            node.right = remove(node.right, range);
         }
         node.update();
         return node;
@@ -137,19 +143,6 @@ final class RangeTree<T> {
             }
             node = node.right;
         }
-    }
-
-    static int compare(KeyRange a, KeyRange b) {
-        int order = Arrays.compareUnsigned(a.from(), b.from());
-        if (order != 0) {
-            return order;
-        }
-        var end = a.to();
-        var other = b.to();
-        if (end == null || other == null) {
-            return Boolean.compare(end == null, other == null);
-        }
-        return Arrays.compareUnsigned(end, other);
     }
 
     private static byte @Nullable [] laterEnd(byte @Nullable [] a, byte @Nullable [] b) {

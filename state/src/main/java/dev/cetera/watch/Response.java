@@ -3,7 +3,7 @@ package dev.cetera.watch;
 /// One `WatchResponse`, without the header fields that identify the member. Immutable.
 ///
 /// @param revision the header's revision
-/// @param compactRevision zero unless the watch was canceled because its next revision is compacted
+/// @param compactRevision zero unless the watch was canceled because its next revision cannot be sent
 /// @param fragment whether more fragments of the same response follow
 public record Response(
         long revision,
@@ -37,11 +37,17 @@ public record Response(
         return new Response(0, watchId, false, true, compactRevision, "", false, Events.NONE);
     }
 
+    /// Ends a watch at a revision that cannot be sent. Go's client reports a canceled watch as an error only if it
+    /// has a compact revision. That is the first one from which a new watch can succeed.
+    static Response skipped(long watchId, long revision, String reason) {
+        return new Response(0, watchId, false, true, revision + 1, reason, false, Events.NONE);
+    }
+
     static Response progress(long watchId, long revision) {
         return new Response(revision, watchId, false, false, 0, "", false, Events.NONE);
     }
 
-    static Response events(long watchId, long revision, Events events) {
+    public static Response events(long watchId, long revision, Events events) {
         return new Response(revision, watchId, false, false, 0, "", false, events);
     }
 

@@ -4,10 +4,9 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -15,12 +14,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Holds all watchers of a member and their positions. The package documentation states the invariant.
 ///
-/// Confined to the thread that drives it ("watch"); the pages returned by [#nextCatchUp] may be read on other threads.
+/// Confined to the thread that drives it ("watch"); the reads returned by [#nextCatchUp] may run on other threads.
 /// No call blocks, except to read previous values and short gaps from the store.
 public final class WatchHub {
     private static final String REVISION_TOO_LARGE =
-            "etcdserver: the events of one revision are too large to be sent at once";
+            "etcdserver: the events of one revision exceed the maximum message size; watch with fragments";
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+
+    /// The maximum number of watchers in a page. A page may be able to deliver to only a few of them, so its cost must
+    /// not depend on how many the stream has.
+    private static final int PAGE_WATCHERS = 1024;
 
     private final EventRing ring;
     private final HistorySource historySource;
@@ -30,10 +33,9 @@ public final class WatchHub {
     /// All changes up to this revision have been sent to every synced watcher. Never above the ring's newest revision.
     private long dispatched;
 
-    private final Map<WatcherGroup.Key, WatcherGroup> watcherGroups = new HashMap<>();
     private final KeyMatcher<WatcherGroup> matcher = new KeyMatcher<>();
     /// The watchers of future revisions, by start revision. All keys are above `dispatched + 1`.
-    private final TreeMap<Long, Set<Watcher>> waiting = new TreeMap<>();
+    private final TreeMap<Long, WatcherList> waiting = new TreeMap<>();
     /// All open streams, ordered by when their next progress notification is due.
     private final LinkedHashSet<WatchStream> streams = new LinkedHashSet<>();
     /// The streams waiting for a catch-up page, served round-robin.
@@ -43,6 +45,7 @@ public final class WatchHub {
     /// The groups with events in the current round.
     private final List<WatcherGroup> groupsWithEvents = new ArrayList<>();
     private final EventBudget eventBudget = new EventBudget(0);
+    private final LargeRevisions largeRevisions = new LargeRevisions();
     /// The streams that need a catch-up page because their events were too large for the current round.
     private final Set<WatchStream> postponed = new LinkedHashSet<>();
 
@@ -118,18 +121,18 @@ public final class WatchHub {
             return;
         }
         for (var watcher : List.copyOf(stream.watchers.values())) {
-            if (!may.test(watcher.spec.range())) {
-                end(watcher, reason);
+            if (!may.test(watcher.watcherGroup.range())) {
+                end(watcher, Response.revoked(watcher.id, ring.newest(), reason));
             }
         }
         flush(stream);
         respondToProgress(stream);
     }
 
-    private void end(Watcher watcher, String reason) {
+    private void end(Watcher watcher, Response last) {
         watcher.stream.watchers.remove(watcher.id);
         detach(watcher);
-        watcher.stream.end(Response.revoked(watcher.id, ring.newest(), reason));
+        watcher.stream.end(last);
     }
 
     /// Requests the revision up to which all watchers of the stream have received all events. The response is sent
@@ -168,6 +171,9 @@ public final class WatchHub {
             return;
         }
         stream.closed = true;
+        if (stream.transfer != null) {
+            stream.transfer.close();
+        }
         stream.watchers.values().forEach(this::detach);
         stream.watchers.clear();
         stream.pendingResponses.clear();
@@ -201,18 +207,24 @@ public final class WatchHub {
             stream.end(Response.compacted(id, compacted));
             return;
         }
-        var key = new WatcherGroup.Key(spec.range(), spec.view());
-        var watcherGroup = watcherGroups.computeIfAbsent(key, _ -> {
-            var created = new WatcherGroup(key);
-            matcher.add(key.range(), created);
-            return created;
-        });
+        var watcherGroup = groupOf(spec);
         watcherGroup.watcherCount++;
         var watcher = new Watcher(stream, id, watcherGroup, spec);
         stream.watchers.put(id, watcher);
         counters.watchers.increment();
         account(stream, spec.heapBytes());
         place(watcher, Math.max(1, from));
+    }
+
+    private WatcherGroup groupOf(WatchSpec spec) {
+        for (var existing : matcher.get(spec.range())) {
+            if (existing.view().equals(spec.view())) {
+                return existing;
+            }
+        }
+        var created = new WatcherGroup(spec.range(), spec.view());
+        matcher.add(spec.range(), created);
+        return created;
     }
 
     private void account(WatchStream stream, long bytes) {
@@ -231,17 +243,17 @@ public final class WatchHub {
             counters.slowWatchers.increment();
         } else if (next == dispatched + 1) {
             watcher.place = Watcher.Source.IN_STEP;
-            watcher.watcherGroup.join(watcher);
+            watcher.watcherGroup.add(watcher);
         } else {
             watcher.place = Watcher.Source.WAITING;
             watcher.stream.waiting++;
-            waiting.computeIfAbsent(next, _ -> new LinkedHashSet<>()).add(watcher);
+            waiting.computeIfAbsent(next, _ -> new WatcherList()).add(watcher);
         }
     }
 
     private void displace(Watcher watcher) {
         switch (watcher.place) {
-            case IN_STEP -> watcher.watcherGroup.leave(watcher);
+            case IN_STEP -> watcher.watcherGroup.remove(watcher);
             case WAITING -> {
                 waiting.computeIfPresent(watcher.next, (_, sameRevision) -> {
                     sameRevision.remove(watcher);
@@ -250,7 +262,7 @@ public final class WatchHub {
                 watcher.stream.waiting--;
             }
             case BEHIND -> {
-                watcher.stream.removeUnsynced(watcher);
+                watcher.stream.unsynced.remove(watcher);
                 counters.slowWatchers.decrement();
             }
             case GONE -> throw new IllegalStateException("watcher " + watcher.id + " is gone already");
@@ -267,10 +279,9 @@ public final class WatchHub {
     private void detach(Watcher watcher) {
         displace(watcher);
         counters.watchers.decrement();
-        account(watcher.stream, -watcher.spec.heapBytes());
         var watcherGroup = watcher.watcherGroup;
+        account(watcher.stream, -WatchSpec.heapBytes(watcherGroup.range()));
         if (--watcherGroup.watcherCount == 0) {
-            watcherGroups.remove(watcherGroup.key);
             matcher.remove(watcherGroup.range(), watcherGroup);
         }
     }
@@ -326,12 +337,12 @@ public final class WatchHub {
             var matched = new ArrayList<WatcherGroup>(2);
             matcher.match(change.key(), matched::add);
             for (var watcherGroup : matched) {
-                if (watcherGroup.syncedCount() > 0 && watcherGroup.view().shows(change.type())) {
-                    if (watcherGroup.collector.isEmpty()) {
+                if (!watcherGroup.isEmpty() && watcherGroup.view().shows(change.type())) {
+                    if (watcherGroup.collector == null) {
+                        watcherGroup.collector = new EventCollector();
                         groupsWithEvents.add(watcherGroup);
                     }
-                    more += watcherGroup.collector.add(
-                            change, watcherGroup.view(), historySource, limits.mostBytes(), eventBudget);
+                    more += watcherGroup.collector.add(change, watcherGroup.view(), historySource, eventBudget);
                 }
             }
         }
@@ -340,18 +351,15 @@ public final class WatchHub {
 
     private void deliver(long from) {
         for (var watcherGroup : groupsWithEvents) {
-            var status = watcherGroup.collector.status();
-            long tooLargeAt = watcherGroup.collector.tooLargeAt();
-            var events = watcherGroup.collector.take();
-            // Iterate backward: a removed watcher is replaced by the last one, which has already been handled.
-            for (int i = watcherGroup.syncedCount() - 1; i >= 0; i--) {
-                var watcher = watcherGroup.synced(i);
-                if (status == EventCollector.Status.TOO_MUCH) {
-                    end(watcher, REVISION_TOO_LARGE);
-                    flush(watcher.stream);
-                } else if (status == EventCollector.Status.POSTPONED) {
+            var collector = Objects.requireNonNull(watcherGroup.collector);
+            watcherGroup.collector = null;
+            largeRevisions.add(collector.tooLargeAt());
+            var events = collector.events();
+            for (var next = watcherGroup.first(); next != null; ) {
+                var watcher = next;
+                next = watcher.after;
+                if (collector.tooLargeAt() != WatchStream.NO_REVISION) {
                     move(watcher, from);
-                    watcher.stream.tooLargeAt = Math.min(watcher.stream.tooLargeAt, tooLargeAt);
                     postponed.add(watcher.stream);
                 } else if (watcher.stream.canSendEvents()) {
                     send(watcher, events, dispatched);
@@ -366,9 +374,8 @@ public final class WatchHub {
     /// Syncs the waiting watchers whose start revision is next.
     private void syncWaiting() {
         while (!waiting.isEmpty() && waiting.firstKey() <= dispatched + 1) {
-            for (var watcher : List.copyOf(waiting.firstEntry().getValue())) {
-                move(watcher, watcher.next);
-            }
+            var watcher = Objects.requireNonNull(waiting.firstEntry().getValue().first());
+            move(watcher, watcher.next);
         }
     }
 
@@ -376,9 +383,11 @@ public final class WatchHub {
     private void unsyncAll(long newest) throws IOException {
         long next = dispatched + 1;
         dispatched = newest;
-        for (var watcherGroup : watcherGroups.values()) {
-            for (int i = watcherGroup.syncedCount() - 1; i >= 0; i--) {
-                move(watcherGroup.synced(i), next);
+        for (var open : streams) {
+            for (var watcher : open.watchers.values()) {
+                if (watcher.place == Watcher.Source.IN_STEP) {
+                    move(watcher, next);
+                }
             }
         }
         syncWaiting();
@@ -389,88 +398,112 @@ public final class WatchHub {
 
     // Unsynced watchers
 
-    /// Catches up a stream's unsynced watchers: inline for a short gap, or by queuing the stream for a page.
+    /// Catches up a stream's unsynced watchers: inline for a short gap, or by queuing the stream for a read.
     private void catchUp(WatchStream stream) throws IOException {
-        while (!stream.reading && !stream.unsynced.isEmpty() && stream.canSendEvents()) {
-            long earliest = Long.MAX_VALUE;
-            for (var watcher : stream.unsynced) {
-                earliest = Math.min(earliest, watcher.next);
-            }
-            boolean isShort = dispatched - earliest < limits.inlineRevisions() && ring.get(earliest) != null;
-            if (isShort && stream.tooLargeAt == WatchStream.NO_REVISION) {
-                long room = Math.min(limits.pageBytes(), limits.mostBytes());
-                var page = new CatchUp(stream, ring, historySource, limits, dispatched, room);
-                page.read();
-                accept(page);
-            } else {
-                if (!stream.queuedForCatchUp) {
-                    stream.queuedForCatchUp = true;
-                    catchUpQueue.add(stream);
-                }
-                return;
+        while (!stream.queuedForCatchUp && stream.canRead()) {
+            if (stream.transfer != null || !catchUpInline(nextUnsynced(stream))) {
+                stream.queuedForCatchUp = true;
+                catchUpQueue.add(stream);
             }
         }
         respondToProgress(stream);
     }
 
-    /// Returns the next catch-up page to read, or null. Each stream has at most one page in flight; the caller
-    /// bounds the total.
+    /// Returns the watchers for a stream's next page. Those that a page has advanced go to the end of the list.
+    private static List<Watcher> nextUnsynced(WatchStream stream) {
+        var watchers = new ArrayList<Watcher>();
+        for (var next = stream.unsynced.first(); next != null && watchers.size() < PAGE_WATCHERS; next = next.after) {
+            watchers.add(next);
+        }
+        return watchers;
+    }
+
+    /// Delivers one page from the ring if the gap is short. Returns whether it was.
+    private boolean catchUpInline(List<Watcher> watchers) throws IOException {
+        long earliest = Long.MAX_VALUE;
+        for (var watcher : watchers) {
+            earliest = Math.min(earliest, watcher.next);
+        }
+        boolean isShort = dispatched - earliest < limits.inlineRevisions() && ring.get(earliest) != null;
+        if (!isShort || largeRevisions.firstFrom(earliest) == earliest) {
+            return false;
+        }
+        var page =
+                new CatchUp(watchers, largeRevisions, ring, historySource, limits, dispatched, limits.mostBytes() / 2);
+        page.read();
+        accept(page);
+        return true;
+    }
+
+    /// Returns the next read for unsynced watchers, or null. Streams take turns, and each has at most one read in
+    /// flight; the caller bounds the total.
     ///
     /// @param bytes lowers [WatchLimits#pageBytes] for this page
     /// @param room the [EventBudget] in bytes, capped at [WatchLimits#mostBytes]
-    public @Nullable CatchUp nextCatchUp(long bytes, long room) {
-        for (int i = catchUpQueue.size(); i > 0; i--) {
+    public @Nullable StoreRead nextCatchUp(long bytes, long room) {
+        while (!catchUpQueue.isEmpty()) {
             var stream = catchUpQueue.remove();
-            if (!stream.closed && room < stream.requiredBudget) {
-                catchUpQueue.add(stream);
-                continue;
-            }
             stream.queuedForCatchUp = false;
-            if (!stream.closed && !stream.reading && !stream.unsynced.isEmpty() && stream.canSendEvents()) {
+            if (stream.canRead()) {
                 stream.reading = true;
-                var pageLimits = limits.withPageBytes(Math.min(bytes, limits.pageBytes()));
-                return new CatchUp(
-                        stream, ring, historySource, pageLimits, dispatched, Math.min(room, limits.mostBytes()));
+                return stream.transfer != null ? stream.transfer : nextPage(stream, bytes, room);
             }
         }
         return null;
     }
 
-    /// Delivers a page from [#nextCatchUp] after it has been read.
-    public void caughtUp(CatchUp page) throws IOException {
-        var stream = page.stream();
+    private CatchUp nextPage(WatchStream stream, long bytes, long room) {
+        var pageLimits = limits.withPageBytes(Math.min(bytes, limits.pageBytes()));
+        long budget = Math.min(room, limits.mostBytes());
+        return new CatchUp(nextUnsynced(stream), largeRevisions, ring, historySource, pageLimits, dispatched, budget);
+    }
+
+    /// Delivers the result of [#nextCatchUp] after it has been read.
+    public void caughtUp(StoreRead read) throws IOException {
+        var stream = read.stream;
         stream.reading = false;
-        if (!stream.closed) {
-            accept(page);
-            catchUp(stream);
+        if (stream.closed) {
+            return;
+        }
+        switch (read) {
+            case Transfer transfer -> accept(transfer);
+            case CatchUp page -> {
+                accept(page);
+                closeGap(page);
+            }
+        }
+        catchUp(stream);
+    }
+
+    /// Syncs the watchers of a page if they are nearly there. At their next turn they would be far behind again.
+    private void closeGap(CatchUp page) throws IOException {
+        var behind = page.groups().stream()
+                .flatMap(group -> group.watchers.stream())
+                .filter(watcher -> stillAt(watcher, page.end() + 1))
+                .toList();
+        if (!behind.isEmpty() && page.stream.canSendEvents()) {
+            var _ = catchUpInline(behind);
         }
     }
 
     private void accept(CatchUp page) {
-        var stream = page.stream();
-        long tooLargeAt = tooLargeAt(page);
-        if (tooLargeAt != WatchStream.NO_REVISION || page.end() >= stream.tooLargeAt) {
-            stream.tooLargeAt = tooLargeAt;
-        }
-        // With the maximum budget, the page has served at least one watcher.
-        boolean largerBudgetMayHelp = tooLargeAt != WatchStream.NO_REVISION && page.budgetBytes() < limits.mostBytes();
-        stream.requiredBudget = largerBudgetMayHelp ? Math.min(2 * page.budgetBytes(), limits.mostBytes()) : 0;
+        var stream = page.stream;
+        largeRevisions.add(page.largeRevision());
         for (var group : page.groups()) {
-            if (page.compacted() > group.next) {
-                group.watchers.forEach(watcher -> endCompacted(watcher, group.next, page.compacted()));
-            } else if (group.status() == EventCollector.Status.TOO_MUCH) {
-                group.watchers.stream()
-                        .filter(watcher -> stillAt(watcher, group.next))
-                        .forEach(watcher -> end(watcher, REVISION_TOO_LARGE));
-            } else if (group.status() == EventCollector.Status.KEPT && group.next <= page.end()) {
-                for (var watcher : group.watchers) {
-                    if (!stillAt(watcher, group.next)) {
-                        continue;
-                    }
-                    if (group.events().isEmpty()) {
+            var events = group.events;
+            for (var watcher : group.watchers) {
+                if (!stillAt(watcher, group.next)) {
+                    continue;
+                }
+                if (page.compacted() > group.next) {
+                    end(watcher, Response.compacted(watcher.id, page.compacted()));
+                } else if (group.needsTransfer && stream.canSendEvents()) {
+                    stream.transfer = new Transfer(watcher, historySource, limits);
+                } else if (events != null && group.next <= page.end()) {
+                    if (events.isEmpty()) {
                         move(watcher, page.end() + 1);
                     } else if (stream.canSendEvents()) {
-                        send(watcher, group.events(), page.end());
+                        send(watcher, events, page.end());
                         move(watcher, page.end() + 1);
                     }
                 }
@@ -479,24 +512,53 @@ public final class WatchHub {
         flush(stream);
     }
 
-    /// Returns the first revision that was too large for a watcher that still needs it.
-    private static long tooLargeAt(CatchUp page) {
-        long first = WatchStream.NO_REVISION;
-        for (var group : page.groups()) {
-            if (group.status() == EventCollector.Status.POSTPONED
-                    && group.watchers.stream().anyMatch(watcher -> stillAt(watcher, group.next))) {
-                first = Math.min(first, group.tooLargeAt());
+    /// Sends the part that a transfer has read. Once begun, a response is completed even if its watch is canceled.
+    private void accept(Transfer transfer) {
+        var watcher = transfer.watcher;
+        long revision = transfer.revision;
+        if (!stillAt(watcher, revision) && transfer.sentBytes() == 0) {
+            finish(transfer);
+        } else if (transfer.compacted() > revision) {
+            end(watcher, Response.compacted(watcher.id, transfer.compacted()));
+            finish(transfer);
+        } else if (transfer.isTooLarge()) {
+            watcher.stream.sink.tooLarge(revision);
+            end(watcher, Response.skipped(watcher.id, revision, REVISION_TOO_LARGE));
+            finish(transfer);
+        } else {
+            sendPart(transfer);
+            if (transfer.isComplete()) {
+                finish(transfer);
+                if (stillAt(watcher, revision)) {
+                    move(watcher, revision + 1);
+                }
             }
         }
-        return first;
     }
 
-    private void endCompacted(Watcher watcher, long next, long compacted) {
-        if (stillAt(watcher, next)) {
-            watcher.stream.watchers.remove(watcher.id);
-            detach(watcher);
-            watcher.stream.end(Response.compacted(watcher.id, compacted));
+    private void sendPart(Transfer transfer) {
+        var watcher = transfer.watcher;
+        long offset = transfer.sentBytes();
+        var part = transfer.takePart();
+        if (part.isEmpty()) {
+            return;
         }
+        watcher.quiet = false;
+        counters.events.add(part.count());
+        var sink = watcher.stream.sink;
+        if (!watcher.fragment) {
+            sink.sendPart(Response.events(watcher.id, transfer.revision, part), offset, transfer.responseBytes());
+        } else if (transfer.isComplete()) {
+            sink.send(Response.events(watcher.id, transfer.revision, part));
+        } else {
+            sink.send(Response.fragment(watcher.id, transfer.revision, part));
+        }
+    }
+
+    private static void finish(Transfer transfer) {
+        transfer.close();
+        transfer.stream.transfer = null;
+        flush(transfer.stream);
     }
 
     /// Returns whether a watcher still needs the page. It may have been canceled while the page was being read.
@@ -510,7 +572,7 @@ public final class WatchHub {
         watcher.quiet = false;
         counters.events.add(events.count());
         var watchSink = watcher.stream.sink;
-        if (!watcher.spec.fragment() || events.size() < limits.eventBytes()) {
+        if (!watcher.fragment || events.size() < limits.eventBytes()) {
             watchSink.send(Response.events(watcher.id, revision, events));
             return;
         }
@@ -522,7 +584,7 @@ public final class WatchHub {
     }
 
     private static void flush(WatchStream stream) {
-        while (!stream.pendingResponses.isEmpty() && stream.sink.ready()) {
+        while (!stream.pendingResponses.isEmpty() && stream.transfer == null && stream.sink.ready()) {
             stream.sink.send(stream.pendingResponses.remove());
         }
         if (stream.pendingResponses.isEmpty() && stream.requestOpen) {
@@ -563,7 +625,7 @@ public final class WatchHub {
             stream.progressDueNanos = nowNanos + limits.progressIntervalNanos();
             streams.add(stream);
             for (var watcher : stream.watchers.values()) {
-                if (watcher.spec.progressNotify()
+                if (watcher.progressNotify
                         && watcher.quiet
                         && watcher.place == Watcher.Source.IN_STEP
                         && stream.canSendEvents()) {
@@ -605,6 +667,6 @@ public final class WatchHub {
 
     /// Returns whether any watcher or progress request depends on dispatched revisions.
     public boolean isWatched() {
-        return !watcherGroups.isEmpty() || !awaitingProgress.isEmpty();
+        return matcher.size() > 0 || !awaitingProgress.isEmpty();
     }
 }

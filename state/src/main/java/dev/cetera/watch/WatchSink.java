@@ -10,6 +10,19 @@ public interface WatchSink {
     /// belong together.
     void send(Response response);
 
+    /// Sends one part of a response whose events are not in memory together. Nothing else is sent before its last
+    /// part. The parts differ only in their events, of which each has at least one.
+    ///
+    /// @param offset the size of the events in the earlier parts
+    /// @param eventBytes the size of the events in all parts
+    void sendPart(Response part, long offset, long eventBytes);
+
+    /// Returns the largest size of the events of a response that is sent in parts.
+    long maxEventBytes();
+
+    /// Called before a watch is canceled because the events of a revision exceed [#maxEventBytes].
+    void tooLarge(long revision);
+
     /// Called when the last request has been handled, so the stream may submit its next one.
     void nextRequest();
 }

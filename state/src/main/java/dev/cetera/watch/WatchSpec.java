@@ -1,13 +1,13 @@
 package dev.cetera.watch;
 
 import dev.cetera.heap.HeapSize;
+
 /// The parameters of a watch create request. Immutable.
 ///
 /// @param startRevision 0 for the next revision; may be in the past or in the future
 /// @param watchId the requested ID, or 0 to assign one automatically
 /// @param progressNotify whether an idle watcher receives periodic progress notifications
 /// @param fragment whether large responses are split
-
 public record WatchSpec(
         KeyRange range, EventFilter view, long startRevision, long watchId, boolean progressNotify, boolean fragment) {
     /// The watch ID -1 is reserved, so requesting it assigns an ID automatically.
@@ -40,10 +40,14 @@ public record WatchSpec(
     }
 
     /// The heap overhead of a watcher whose range no other watcher shares.
-    private static final long WATCHER_BYTES = 448;
+    private static final long WATCHER_BYTES = 256;
 
     /// Returns the estimated heap usage of a watcher with this specification.
     public long heapBytes() {
+        return heapBytes(range);
+    }
+
+    static long heapBytes(KeyRange range) {
         return WATCHER_BYTES + HeapSize.ofArray(range.key().length) + HeapSize.ofArray(range.rangeEnd().length);
     }
 }

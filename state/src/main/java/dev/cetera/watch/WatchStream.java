@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.SequencedSet;
-import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// One client's watch stream and its watchers. An opaque handle for its owner; confined to the hub's thread.
 public final class WatchStream {
@@ -19,7 +19,8 @@ public final class WatchStream {
 
     final WatchSink sink;
     final Map<Long, Watcher> watchers = new HashMap<>();
-    final Set<Watcher> unsynced = new LinkedHashSet<>();
+    /// In the order in which they are served.
+    final WatcherList unsynced = new WatcherList();
     /// The number of [#watchers] that wait for a future revision.
     int waiting;
     /// Control responses waiting for the transport, which are sent before any events. Bounded: the next request is
@@ -38,13 +39,12 @@ public final class WatchStream {
     /// The revision that must be dispatched before the pending progress request gets its response.
     long progressAt = NO_PROGRESS;
     long progressDueNanos;
-    /// Whether a catch-up page is being read for this stream.
+    /// Whether a [StoreRead] is in flight for this stream.
     boolean reading;
-    /// A revision at which a watcher's events became too large, and which is therefore read in its own page;
-    /// [#NO_REVISION] if there is none.
-    long tooLargeAt = NO_REVISION;
-    /// The minimum budget for the next page, set when the last page exceeded a smaller one.
-    long requiredBudget;
+    /// The large revision that is being sent. Nothing else is sent until it ends: its parts are one message, or
+    /// fragments, which Go's client joins without regard to their watch.
+    @Nullable
+    Transfer transfer;
     /// Whether this stream is in the hub's catch-up queue.
     boolean queuedForCatchUp;
     boolean closed;
@@ -69,22 +69,13 @@ public final class WatchStream {
         }
     }
 
-    /// Removes a watcher from the unsynced set. A page that was too large for it may fit the others.
-    void removeUnsynced(Watcher watcher) {
-        unsynced.remove(watcher);
-        requiredBudget = 0;
-        if (unsynced.isEmpty()) {
-            tooLargeAt = NO_REVISION;
-        }
-    }
-
-    /// Returns the last revision that a page starting at `from` may include.
-    long endOfPage(long from) {
-        return Math.max(from, tooLargeAt - 1);
+    /// Returns whether there is something to read from the store, and the client can take it.
+    boolean canRead() {
+        return !closed && !reading && (transfer != null ? sink.ready() : !unsynced.isEmpty() && canSendEvents());
     }
 
     /// Returns whether events can be sent now.
     boolean canSendEvents() {
-        return pendingResponses.isEmpty() && sink.ready();
+        return transfer == null && pendingResponses.isEmpty() && sink.ready();
     }
 }

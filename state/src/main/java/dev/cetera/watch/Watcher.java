@@ -1,6 +1,8 @@
 package dev.cetera.watch;
 
-/// One watcher of one stream. Confined to the hub's thread.
+import org.jspecify.annotations.Nullable;
+
+/// One watcher of one stream. [WatchSpec#heapBytes] counts its fields. Confined to the hub's thread.
 final class Watcher {
     /// The source of a watcher's next events.
     enum Source {
@@ -17,13 +19,18 @@ final class Watcher {
     final WatchStream stream;
     final long id;
     final WatcherGroup watcherGroup;
-    final WatchSpec spec;
+    final boolean progressNotify;
+    final boolean fragment;
 
     Source place = Source.GONE;
     /// The next revision not yet sent to the stream. Valid while WAITING or BEHIND.
     long next;
-    /// The position in its group's list while IN_STEP.
-    int position;
+    // Its neighbors in a WatcherList
+    @Nullable
+    Watcher before;
+
+    @Nullable
+    Watcher after;
     /// Whether no events were sent since the last progress notification was due.
     boolean quiet = true;
 
@@ -31,6 +38,7 @@ final class Watcher {
         this.stream = stream;
         this.id = id;
         this.watcherGroup = group;
-        this.spec = spec;
+        this.progressNotify = spec.progressNotify();
+        this.fragment = spec.fragment();
     }
 }

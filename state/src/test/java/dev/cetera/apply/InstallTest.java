@@ -106,7 +106,7 @@ class InstallTest {
     private static void readPast(Store store) throws IOException {
         var now = store.view();
         long from = Math.max(2, now.revision() - 50);
-        if (store.history(from, 50, 1 << 20) instanceof Outcome.Done<History>(var history)) {
+        if (store.history(from, new History.Limits(50, 1 << 20, Long.MAX_VALUE)) instanceof Outcome.Done<History>(var history)) {
             var worlds = new ArrayList<Integer>();
             for (Changes changes : history.changes()) {
                 changes.events().forEach(event -> worlds.add(worldOf(event.kv())));
@@ -197,7 +197,7 @@ class InstallTest {
         assertThat(compacting.physicalHalf().isOverthrown()).isTrue();
         assertThat(compacting.physicalHalf().step()).isFalse();
         assertThat(member.state.store().view().compactRevision()).isEqualTo(-1);
-        assertThat(member.state.store().history(2, 1_000, 1 << 20))
+        assertThat(member.state.store().history(2, new History.Limits(1_000, 1 << 20, Long.MAX_VALUE)))
                 .isInstanceOfSatisfying(
                         Outcome.Done.class,
                         found -> assertThat(((History) found.value()).changes()).hasSize(400));

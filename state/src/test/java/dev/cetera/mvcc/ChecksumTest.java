@@ -45,7 +45,7 @@ class ChecksumTest {
                 () -> store.range(RangeQuery.one(key(40))),
                 () -> store.list(ALL, RangeCursor.Shape.AS_STORED, Long.MAX_VALUE),
                 () -> store.begin().get(key(40)),
-                () -> store.history(2, 1000, Long.MAX_VALUE),
+                () -> store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)),
                 () -> store.hashKv(0),
                 () -> new Scrub(store).step(Long.MAX_VALUE),
                 this::checkRecords,
@@ -57,13 +57,13 @@ class ChecksumTest {
     @Test
     void aDamagedKeyIsFoundByAScan() throws IOException {
         flip(fixture.disk, key(40), key(40).length - 1);
-        assertMismatchAt(42, () -> fixture.store.history(2, 1000, Long.MAX_VALUE));
+        assertMismatchAt(42, () -> fixture.store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)));
     }
 
     @Test
     void aDamagedRevisionDoesNotEndTheHistoryEarly() throws IOException {
         flip(fixture.disk, Revision.putKey(42, 0), 2);
-        assertThatThrownBy(() -> fixture.store.history(2, 1000, Long.MAX_VALUE))
+        assertThatThrownBy(() -> fixture.store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)))
                 .hasMessageContaining("revision 42_0 is missing");
     }
 
@@ -71,14 +71,14 @@ class ChecksumTest {
     void aDamagedRevisionDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
         fixture.compact();
         flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 7);
-        assertMismatchAt(300, () -> fixture.store.history(301, 1000, Long.MAX_VALUE));
+        assertMismatchAt(300, () -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)));
     }
 
     @Test
     void aDamagedSeparatorDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
         fixture.compact();
         flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 8);
-        assertThatThrownBy(() -> fixture.store.history(301, 1000, Long.MAX_VALUE))
+        assertThatThrownBy(() -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)))
                 .hasMessageContaining("invalid revision in bucket key before revision 301");
     }
 

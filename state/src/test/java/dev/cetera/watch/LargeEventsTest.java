@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Deletions are short, and what they show of before may be long: it counts for what is held at once.
 final class LargeEventsTest {
@@ -99,20 +102,28 @@ final class LargeEventsTest {
         assertAllInSmallResponses(client);
     }
 
-    @Test
-    void aWatchEndsThatCannotBeToldOfOneRevision() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyWatcherGetsALargeRevisionInSmallPieces(boolean fragment) throws IOException {
         var hub = hub(KEYS * VALUE_BYTES / 2);
-        var tooMuch = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
-        var plain = watch(hub, WatchSpec.of(ALL));
+        var spec = new WatchSpec(ALL, WITH_PREVIOUS, 0, 0, false, fragment);
+        var clients = new ArrayList<>(List.of(watch(hub, spec), watch(hub, spec)));
         deleteAtOnce();
+        clients.add(watch(hub, spec.startingAt(store.revision())));
         run(hub);
-        assertThat(plain.last().events().count()).isEqualTo(KEYS);
-        assertThat(tooMuch.last().canceled()).isTrue();
-        assertThat(tooMuch.last().cancelReason()).contains("too large");
+        for (var client : clients) {
+            assertThat(eventsOf(client)).hasSize(KEYS).allMatch(event -> event.previous() != null);
+            assertThat(client.received.size() > 2).isEqualTo(fragment);
+            assertThat(client.last().fragment()).isFalse();
+            assertThat(client.largestPiece).isLessThan(PAGE_BYTES);
+        }
+        assertThat(store.openReads).isZero();
+    }
 
-        var late = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS).startingAt(store.revision()));
-        run(hub);
-        assertThat(late.last().canceled()).isTrue();
+    private static List<DecodedEvent> eventsOf(TestClient client) {
+        return client.received.stream()
+                .flatMap(response -> DecodedEvent.in(response.events()).stream())
+                .toList();
     }
 
     @Test
@@ -146,7 +157,7 @@ final class LargeEventsTest {
         assertThat(clients.stream()
                         .mapToLong(client -> client.last().events().size())
                         .sum())
-                .isBetween(1L, KEYS * 40L);
+                .isLessThanOrEqualTo(KEYS * 40L);
         run(hub);
         assertThat(clients)
                 .allMatch(client -> client.last().events().count() > KEYS - 11
@@ -164,31 +175,39 @@ final class LargeEventsTest {
     }
 
     @Test
-    void aRevisionThatCannotBeToldTakesNoEarlierOneAlong() throws IOException {
+    void aRevisionAboveTheMessageLimitEndsTheWatchWithACompactRevision() throws IOException {
         var hub = hub(KEYS * VALUE_BYTES / 2);
         var client = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
-        ring.append(store.put("k0", "new"));
+        client.maxEventBytes = KEYS * VALUE_BYTES;
+        ring.append(store.put("k0", "v".repeat(VALUE_BYTES)));
         deleteAtOnce();
         run(hub);
-        assertThat(client.received.getLast().canceled()).isTrue();
-        assertThat(client.received.get(client.received.size() - 2).events().count())
-                .isEqualTo(1);
+        assertThat(eventsOf(client)).as("the put before it").hasSize(1);
+        assertThat(client.last().canceled()).isTrue();
+        assertThat(client.last().compactRevision()).isEqualTo(store.revision() + 1);
+        assertThat(client.last().cancelReason()).contains("watch with fragments");
+        assertThat(client.tooLarge).containsExactly(store.revision());
+        assertThat(store.openReads).isZero();
     }
 
     @Test
-    void whoNeedsMoreRoomThanThereIsGetsItWhenThereIs() throws IOException {
-        long before = store.revision();
-        deleteAtOnce();
-        ring = new EventRing(store.revision());
-        var hub = hub(KEYS * VALUE_BYTES * 2);
-        var client = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS).startingAt(before + 1));
-        var page = Objects.requireNonNull(hub.nextCatchUp(Long.MAX_VALUE, VALUE_BYTES));
+    void aPageHasAFixedNumberOfWatchers() throws IOException {
+        int watchers = 5_000;
+        var hub = hub(Long.MAX_VALUE);
+        var client = new TestClient();
+        var stream = hub.open(client, 0);
+        for (int i = 0; i < watchers; i++) {
+            client.useRequest();
+            hub.create(stream, WatchSpec.of(ALL));
+        }
+        ring.restart(store.put("k0", "new").revision());
+        hub.dispatch(hub.newest(), Long.MAX_VALUE);
+        var page = Objects.requireNonNull(hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE));
         page.read();
         hub.caughtUp(page);
-        assertThat(hub.nextCatchUp(Long.MAX_VALUE, VALUE_BYTES)).isNull();
-        assertThat(client.last().created()).isTrue();
+        assertThat(eventsOf(client)).hasSize(1024);
         run(hub);
-        assertThat(client.last().events().count()).isEqualTo(KEYS);
+        assertThat(eventsOf(client)).hasSize(watchers);
     }
 
     @Test
@@ -200,26 +219,6 @@ final class LargeEventsTest {
         assertThat(client.last().created()).isTrue();
         run(hub);
         assertThat(client.last().events().count()).isEqualTo(KEYS);
-    }
-
-    @Test
-    void aWatchThatIsGoneHoldsNobodyBackWhoWatchesOnItsStream() throws IOException {
-        long before = store.revision();
-        deleteAtOnce();
-        ring = new EventRing(store.revision());
-        var hub = hub(KEYS * VALUE_BYTES * 2);
-        var client = new TestClient();
-        var stream = hub.open(client, 0);
-        client.useRequest();
-        hub.create(stream, WatchSpec.of(ALL).withView(WITH_PREVIOUS).startingAt(before + 1));
-        var page = Objects.requireNonNull(hub.nextCatchUp(Long.MAX_VALUE, VALUE_BYTES));
-        page.read();
-        client.useRequest();
-        hub.cancel(stream, 0);
-        hub.caughtUp(page);
-        client.useRequest();
-        hub.create(stream, WatchSpec.of(ALL).startingAt(before + 1));
-        assertThat(hub.nextCatchUp(Long.MAX_VALUE, VALUE_BYTES)).isNotNull();
     }
 
     @Test

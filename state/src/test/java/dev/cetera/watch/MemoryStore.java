@@ -5,6 +5,7 @@ import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Event;
 import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RevisionChanges;
 import dev.cetera.schema.KeyValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,6 +27,9 @@ final class MemoryStore implements HistorySource {
     private final Map<String, KeyValue> current = new LinkedHashMap<>();
     private long revision = 1;
     private long compacted = -1;
+
+    /// The results of [#changes] that have not been closed.
+    int openReads;
 
     synchronized long revision() {
         return revision;
@@ -96,7 +100,7 @@ final class MemoryStore implements HistorySource {
     }
 
     @Override
-    public synchronized Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) {
+    public synchronized Outcome<History> history(long fromRevision, History.Limits limits) {
         if (fromRevision < compacted) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
@@ -104,16 +108,31 @@ final class MemoryStore implements HistorySource {
         long bytes = 0;
         long next = revision + 1;
         for (var changes : kept.tailMap(fromRevision, true).values()) {
-            if (page.size() == maxRevisions || bytes >= maxBytes) {
+            long size = changes.events().stream()
+                    .mapToLong(event -> 128 + event.kv().encoded().length)
+                    .sum();
+            if (page.size() == limits.revisions() || bytes >= limits.bytes() || size > limits.revisionBytes()) {
                 next = changes.revision();
                 break;
             }
             page.add(changes);
-            for (var event : changes.events()) {
-                bytes += event.kv().encoded().length;
-            }
+            bytes += size;
         }
         return new Outcome.Done<>(new History(page, next, revision));
+    }
+
+    @Override
+    public synchronized Outcome<RevisionChanges> changes(long at, KeyRange range) {
+        if (at < compacted) {
+            return new Outcome.Refused<>(Refusal.COMPACTED);
+        }
+        openReads++;
+        boolean hasPrevious = at > compacted;
+        return new Outcome.Done<>(new ListedChanges(
+                kept.getOrDefault(at, new Changes(at, List.of())).events(),
+                range,
+                kv -> hasPrevious ? trulyBefore(kv) : null,
+                () -> openReads--));
     }
 
     @Override

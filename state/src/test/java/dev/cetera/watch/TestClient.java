@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A stream's other end that takes as many responses as a test lets it.
 final class TestClient implements WatchSink {
@@ -13,7 +15,16 @@ final class TestClient implements WatchSink {
     /// Responses that it still takes before it is full.
     int room = Integer.MAX_VALUE;
     int requestsAllowed;
-    private boolean inFragments;
+    long maxEventBytes = Long.MAX_VALUE;
+    final List<Long> tooLarge = new ArrayList<>();
+    /// The size of the largest piece that it was given at once.
+    long largestPiece;
+
+    /// Whether a transfer may be sending, which reads a part while there is room and sends it regardless.
+    BooleanSupplier isTransferring = () -> false;
+
+    private @Nullable Response lastFragment;
+    private final List<Events> parts = new ArrayList<>();
 
     @Override
     public boolean ready() {
@@ -22,11 +33,50 @@ final class TestClient implements WatchSink {
 
     @Override
     public void send(Response response) {
-        assertThat(room > 0 || inFragments).as("sent only where there is room").isTrue();
+        assertThat(parts).as("nothing between the parts of a response").isEmpty();
+        take(response);
+        receive(response);
+    }
+
+    private void take(Response piece) {
+        assertThat(room > 0 || lastFragment != null || isTransferring.getAsBoolean())
+                .as("sent only where there is room")
+                .isTrue();
         room -= room > 0 ? 1 : 0;
-        inFragments = response.fragment();
+        largestPiece = Math.max(largestPiece, piece.events().size());
+    }
+
+    private void receive(Response response) {
+        if (lastFragment != null) {
+            assertThat(response.watchId()).as("nothing between fragments").isEqualTo(lastFragment.watchId());
+            assertThat(response.events().count()).isPositive();
+        }
+        lastFragment = response.fragment() ? response : null;
         received.add(response);
         onResponse.accept(response);
+    }
+
+    @Override
+    public void sendPart(Response part, long offset, long eventBytes) {
+        assertThat(offset).isEqualTo(parts.stream().mapToLong(Events::size).sum());
+        assertThat(part.events().size()).isBetween(1L, eventBytes - offset);
+        take(part);
+        parts.add(part.events());
+        if (offset + part.events().size() == eventBytes) {
+            var whole = Events.concat(parts);
+            parts.clear();
+            receive(Response.events(part.watchId(), part.revision(), whole));
+        }
+    }
+
+    @Override
+    public long maxEventBytes() {
+        return maxEventBytes;
+    }
+
+    @Override
+    public void tooLarge(long revision) {
+        tooLarge.add(revision);
     }
 
     @Override

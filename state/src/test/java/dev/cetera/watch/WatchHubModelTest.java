@@ -61,6 +61,7 @@ class WatchHubModelTest {
 
         Line(WatchHub hub) {
             stream = hub.open(client, 0);
+            client.isTransferring = () -> stream.transfer != null;
         }
 
         /// Whether it has watches, and all of them begin later than with the next revision.
@@ -77,8 +78,8 @@ class WatchHubModelTest {
         final WatchHub hub;
         final WatchCounters counters = new WatchCounters();
         final List<Line> lines = new ArrayList<>();
-        final List<CatchUp> unread = new ArrayList<>();
-        final List<CatchUp> read = new ArrayList<>();
+        final List<StoreRead> unread = new ArrayList<>();
+        final List<StoreRead> read = new ArrayList<>();
 
         Life(long seed) {
             random = new Random(seed);
@@ -89,10 +90,10 @@ class WatchHubModelTest {
             var limits = new WatchLimits(
                     1 + random.nextInt(8),
                     200 + random.nextInt(2000),
-                    WatchLimits.DEFAULTS.pageKeys(),
+                    random.nextBoolean() ? WatchLimits.DEFAULTS.pageKeys() : random.nextInt(5),
                     random.nextInt(6),
                     64 + random.nextInt(300),
-                    random.nextBoolean() ? Long.MAX_VALUE : LARGEST_REVISION + random.nextInt(2_000),
+                    random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2 * LARGEST_REVISION),
                     1000);
             hub = new WatchHub(ring, store, limits, counters);
         }
@@ -326,6 +327,7 @@ class WatchHubModelTest {
             assertThat(counters.streams()).isEqualTo(lines.size());
             assertThat(counters.watchers()).isEqualTo(watchers);
             assertThat(counters.slowWatchers()).isZero();
+            assertThat(store.openReads).isZero();
             assertThat(hub.ranges()).isBetween(watchers == 0 ? 0 : 1, (int) watchers);
         }
 

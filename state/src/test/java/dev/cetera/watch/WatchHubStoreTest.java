@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.Changes;
+import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Event;
+import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RevisionChanges;
+import dev.cetera.mvcc.Scrub;
 import dev.cetera.mvcc.Store;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.KeyValue;
@@ -16,11 +20,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the hub over the real store, with data both in the backend and in the uncommitted tail.
 class WatchHubStoreTest {
@@ -57,6 +64,8 @@ class WatchHubStoreTest {
             long newest = store.view().revision();
             watchFrom(hub, 1, all, previous);
             watchFrom(hub, newest - 20, all, previous);
+            var tiny = WatchLimits.DEFAULTS.withPageBytes(50).withMostBytes(400);
+            watchFrom(new WatchHub(ring, HistorySource.of(store), tiny, new WatchCounters()), 1, all, previous);
 
             long compacted = newest / 2;
             assertThat(store.compact(compacted)).isInstanceOf(Outcome.Done.class);
@@ -85,6 +94,108 @@ class WatchHubStoreTest {
             var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
 
             watchFrom(hub, 1, all, previousOf(all));
+        }
+    }
+
+    /// Puts `count` keys in revisions of one key each.
+    private static void fill(Store store, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            var txn = store.begin();
+            txn.put(MemoryStore.bytes("k/%05d".formatted(i)), MemoryStore.bytes("v" + i), 0);
+            txn.end();
+        }
+    }
+
+    private static long deleteAll(Store store) throws IOException {
+        var txn = store.begin();
+        txn.deleteRange(MemoryStore.bytes("k/"), MemoryStore.bytes("k0"));
+        txn.end();
+        return store.view().revision();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCompactionDoesNotTruncateTheRevisionThatIsBeingSent(boolean fragment) throws IOException {
+        int keys = 500;
+        try (var backend = Backend.open(new FakeDisk(1), Path.of("/db"))) {
+            var store = Store.restore(backend).store();
+            fill(store, keys);
+            var ring = new EventRing(64, 1 << 20, store.view().revision());
+            var limits = WatchLimits.DEFAULTS.withPageBytes(1000).withMostBytes(1000);
+            var hub = new WatchHub(ring, HistorySource.of(store), limits, new WatchCounters());
+            var client = new TestClient();
+            var stream = hub.open(client, 0);
+            client.useRequest();
+            hub.create(stream, new WatchSpec(everything(), new EventFilter(true, true, true), 0, 0, false, fragment));
+            ring.restart(deleteAll(store));
+            backend.consistentIndex(1);
+            backend.commit();
+            store.tidy();
+            client.room = 2;
+            run(hub);
+            assertThat(client.largestPiece).isPositive();
+
+            fill(store, 1);
+            var compaction = ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
+            backend.consistentIndex(2);
+            while (compaction.step()) {}
+            assertThat(compaction.removed()).isEqualTo(2 * keys);
+            client.room = Integer.MAX_VALUE;
+            hub.ready(stream);
+            run(hub);
+
+            assertThat(client.received.stream()
+                            .flatMap(response -> DecodedEvent.in(response.events()).stream())
+                            .map(event -> MemoryStore.text(
+                                    Objects.requireNonNull(event.previous()).value())))
+                    .isEqualTo(IntStream.range(0, keys).mapToObj(i -> "v" + i).toList());
+            assertThat(client.largestPiece).isLessThan(1000);
+        }
+    }
+
+    @Test
+    void aNarrowRangeExaminesOnlyItsOwnPartOfALargeRevision() throws IOException {
+        try (var backend = Backend.open(new FakeDisk(1), Path.of("/db"))) {
+            var store = Store.restore(backend).store();
+            fill(store, 3000);
+            long revision = deleteAll(store);
+            for (int pass = 0; pass < 2; pass++) {
+                for (var range : Map.of("k/0170", 10, "k/02999", 1, "other", 0).entrySet()) {
+                    var end = MemoryStore.bytes(range.getKey() + "~");
+                    var opened = store.changes(revision, MemoryStore.bytes(range.getKey()), end);
+                    try (var changes = ((Outcome.Done<RevisionChanges>) opened).value()) {
+                        var seen = new ArrayList<Event>();
+                        assertThat(changes.scan(0, 30, (_, event) -> seen.add(event)))
+                                .isEqualTo(RevisionChanges.END);
+                        assertThat(seen).hasSize(range.getValue());
+                    }
+                }
+                // The second pass reads from the backend.
+                backend.consistentIndex(pass + 1);
+                backend.commit();
+                store.tidy();
+            }
+            var history = store.history(revision - 1, new History.Limits(10, 1 << 20, 10_000));
+            assertThat(((Outcome.Done<History>) history).value().next()).isEqualTo(revision);
+
+            var scrub = new Scrub(store);
+            int steps = 1;
+            while (scrub.step(100 * 256)) {
+                steps++;
+            }
+            assertThat(steps).as("a scrub stops inside the revision").isGreaterThan(60);
+        }
+    }
+
+    private static void run(WatchHub hub) throws IOException {
+        for (boolean moved = true; moved; ) {
+            moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
+            var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
+            if (page != null) {
+                page.read();
+                hub.caughtUp(page);
+                moved = true;
+            }
         }
     }
 
@@ -190,16 +301,7 @@ class WatchHubStoreTest {
         var stream = hub.open(client, 0);
         client.useRequest();
         hub.create(stream, WatchSpec.of(everything()).startingAt(start).withView(new EventFilter(true, true, true)));
-        boolean moved = true;
-        while (moved) {
-            moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
-            var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
-            if (page != null) {
-                page.read();
-                hub.caughtUp(page);
-                moved = true;
-            }
-        }
+        run(hub);
         var expected = new ArrayList<DecodedEvent>();
         for (var changes : all) {
             if (changes.revision() >= start) {

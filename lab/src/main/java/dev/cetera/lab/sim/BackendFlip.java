@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.check.ReplicaConsistency;
+import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
@@ -57,8 +58,8 @@ final class BackendFlip {
         long middle = (oldest + intact.store().view().revision()) / 2;
         reads.put("keys", machine -> machine.store().range(EVERYTHING));
         reads.put("oldest keys", machine -> machine.store().range(EVERYTHING.at(oldest)));
-        reads.put("history", machine -> machine.store().history(oldest, Integer.MAX_VALUE, Long.MAX_VALUE));
-        reads.put("recent history", machine -> machine.store().history(middle, Integer.MAX_VALUE, Long.MAX_VALUE));
+        reads.put("history", machine -> machine.store().history(oldest, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
+        reads.put("recent history", machine -> machine.store().history(middle, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
         reads.put("leases", BackendFlip::leases);
         reads.put("accounts", machine -> ReferenceLog.access(machine.accounts()));
         reads.put("alarms", machine -> machine.alarms().list());

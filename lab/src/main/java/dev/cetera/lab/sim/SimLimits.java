@@ -77,7 +77,7 @@ record SimLimits(
                         pageKeys,
                         1 + random.nextInt(8),
                         random.nextBoolean() ? 2 << 20 : 300 + random.nextInt(2_000),
-                        WatchLimits.DEFAULTS.mostBytes(),
+                        random.nextBoolean() ? WatchLimits.DEFAULTS.mostBytes() : 300 + random.nextInt(3_000),
                         (2 + random.nextInt(10)) * EventQueue.SECOND),
                 random.nextInt(5) == 0 ? (100 + random.nextInt(300)) << 10 : 0,
                 anySizes(random, indexDivisor),

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ final class SimStreamWriter implements DirectConnection {
     private final ArrayDeque<Runnable> pendingWrites = new ArrayDeque<>();
 
     private @Nullable Pieces response;
+    /// The bytes so far of a message that is passed in parts.
+    private byte[] incomplete = {};
+
     private boolean inUse;
 
     SimStreamWriter(SimCall<?, ?> client, SimServerCall<?, ?> call) {
@@ -128,8 +132,11 @@ final class SimStreamWriter implements DirectConnection {
         });
     }
 
-    private static List<byte[]> split(Frames messages) {
+    private List<byte[]> split(Frames messages) {
         var all = new ByteArrayOutputStream();
+        int begun = incomplete.length == 0 ? 0 : -1;
+        all.writeBytes(incomplete);
+        incomplete = new byte[0];
         messages.before().forEach(all::writeBytes);
         all.write(messages.bytes(), 0, messages.length());
         var in = ByteBuffer.wrap(all.toByteArray());
@@ -137,12 +144,17 @@ final class SimStreamWriter implements DirectConnection {
         while (in.hasRemaining()) {
             require(in.get() == 0, "a message is compressed");
             int length = in.getInt();
-            require(length >= 0 && length <= in.remaining(), "a message is not as long as was said");
+            begun++;
+            require(length >= 0, "a message is not as long as was said");
+            if (length > in.remaining()) {
+                incomplete = Arrays.copyOfRange(in.array(), in.position() - Frames.PREFIX_BYTES, in.limit());
+                break;
+            }
             var part = new byte[length];
             in.get(part);
             parts.add(part);
         }
-        require(parts.size() == messages.number(), "there are not as many messages as was said");
+        require(begun == messages.number(), "there are not as many messages as was said");
         return parts;
     }
 

@@ -6,6 +6,7 @@ import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.net.TlsState;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.InProcessChannel;
 import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// A body that is a stream of JSON values is read only as fast as the service consumes it.
 ///
 /// @param <Q> the request type
-final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
+final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
+        implements InProcessChannel.PartListener {
     private static final Status DEADLINE = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     private final ChannelHandlerContext ctx;
@@ -33,6 +35,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private final JsonSplitter splitter;
     private final RequestReader reader;
     private final GatewayMemory memory;
+    private final MessageParts parts;
     private Metadata metadata = new Metadata();
     private @Nullable ClientCall<Q, byte[]> call;
     private @Nullable Future<?> bodyDeadline;
@@ -58,6 +61,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         this.splitter = new JsonSplitter(callContext.maxTextBytes());
         this.memory = new GatewayMemory(
                 callContext.memory(), route, () -> ctx.executor().execute(this::refuseForMemory));
+        this.parts = new MessageParts(callContext.answers());
         this.reader = new RequestReader(route.dialect());
         this.jsonResponse = new JsonResponse(
                 ctx, route, responseSink, this::requestNext, this::finish, callContext.patienceMillis());
@@ -253,6 +257,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         splitter.discard();
         memory.close();
         releaseResponseMemory();
+        parts.drop();
         cancelTimer(bodyDeadline);
         cancelTimer(deadline);
         resumeReading();
@@ -304,23 +309,42 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
 
     @Override
     public void onMessage(byte[] message) {
+        receive(message, true);
+    }
+
+    @Override
+    public void onPart(byte[] part) {
+        receive(part, false);
+    }
+
+    private void receive(byte[] message, boolean isLast) {
         // Reserve before the handoff, or the event loop's queue could hold an unbounded number of messages.
         long bytes = message.length > ResponseMemoryBudget.FREE_BYTES ? message.length : 0;
         if (callContext.answers().tryTake(bytes)) {
-            ctx.executor().execute(() -> deliver(message, bytes));
+            ctx.executor().execute(() -> deliver(message, bytes, isLast));
         } else {
             ctx.executor().execute(this::refuseResponse);
         }
     }
 
-    private void deliver(byte[] message, long bytes) {
+    private void deliver(byte[] message, long bytes, boolean isLast) {
         if (finished) {
             callContext.answers().giveBack(bytes);
             return;
         }
         previousReservedBytes += reservedBytes;
         reservedBytes = bytes;
-        jsonResponse.message(message);
+        if (!isLast && parts.hold(message)) {
+            requestNext();
+            return;
+        }
+        reservedBytes += parts.heldBytes();
+        var joined = parts.take(message, isLast);
+        if (isLast) {
+            jsonResponse.message(joined);
+        } else {
+            jsonResponse.part(joined);
+        }
     }
 
     private void refuseResponse() {

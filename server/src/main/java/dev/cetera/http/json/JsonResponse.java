@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a call's responses as JSON: one object, or one object per line for a stream. Chunks are written only while
-/// the connection is writable, and the next message is requested once the previous one is fully written. A range that
+/// the connection is writable, and the next message is requested once the previous one is fully written. A message that
 /// arrives in chunks still forms one object. Each line is a single chunk unless it is very large.
 ///
 /// A client that reads nothing for too long is disconnected, because it may pin a read view of the store or a large
@@ -109,6 +109,12 @@ final class JsonResponse {
             write(heldChunk);
             heldChunk = message;
         }
+        pump();
+    }
+
+    /// Writes a part of a stream's message. The last part is passed to [#message].
+    void part(byte[] part) {
+        write(part);
         pump();
     }
 
@@ -260,7 +266,7 @@ final class JsonResponse {
                 responseSink.begin(200, headers());
             }
             responseSink.end(Map.of());
-        } else if (route.isServerStreaming()) {
+        } else if (route.isServerStreaming() && writing == null) {
             failInStream(status);
         } else if (responseSink.isBegun()) {
             disconnect(); // in mid-object, only a disconnect shows that the response is incomplete

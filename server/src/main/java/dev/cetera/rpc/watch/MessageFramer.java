@@ -24,7 +24,9 @@ public final class MessageFramer extends OutputStream {
     private int expected = MIN_BUFFER_BYTES;
 
     void add(WatchMessage message) throws IOException {
-        begin(message.size());
+        if (message.isFirst()) {
+            begin(message.remainingSize());
+        }
         message.writeTo(this);
     }
 

@@ -58,6 +58,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private Client client;
 
     private @Nullable WatchStream stream;
+    /// Null unless a large revision is being sent.
+    private @Nullable TransferTimeout transferTimeout;
+
     private boolean flushing;
     private boolean ended;
 
@@ -273,7 +276,50 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     @Override
     public void send(Response response) {
-        sender.send(WatchMessage.of(dispatcher.header(response.revision()), response));
+        send(WatchMessage.of(dispatcher.header(response.revision()), response), !response.fragment());
+    }
+
+    @Override
+    public void sendPart(Response part, long offset, long eventBytes) {
+        var message = WatchMessage.part(dispatcher.header(part.revision()), part, offset, eventBytes);
+        send(message, message.isLast());
+    }
+
+    @Override
+    public long maxEventBytes() {
+        return sender.maxEventBytes();
+    }
+
+    @Override
+    public void tooLarge(long revision) {
+        dispatcher.memory().revisionTooLarge(revision, maxEventBytes());
+    }
+
+    /// Ends the call if its client delays a large revision for too long.
+    void checkTransfer(WatchHub hub, long nowNanos) {
+        if (transferTimeout != null && transferTimeout.isExpired(sender.isReady(), nowNanos)) {
+            close(hub);
+            sender.abort();
+        }
+    }
+
+    private void timeTransfer(WatchMessage message, boolean endsResponse) {
+        if (endsResponse) {
+            transferTimeout = null;
+            dispatcher.endTransfer(this);
+        } else if (transferTimeout != null) {
+            transferTimeout.sent(message.size());
+        } else if (limits.readMillis() != RpcLimits.FOR_EVER) {
+            transferTimeout = new TransferTimeout(limits.readMillis(), dispatcher.beginTransfer(this));
+        }
+    }
+
+    private void send(WatchMessage message, boolean endsResponse) {
+        if (!endsResponse || transferTimeout != null) {
+            timeTransfer(message, endsResponse);
+        }
+        sender.send(message);
+        var response = message.response();
         if (!response.events().isEmpty()) {
             interceptor.eventsSent(client, response.events());
         }

@@ -5,9 +5,9 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
-import dev.cetera.watch.CatchUp;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.HistorySource;
+import dev.cetera.watch.StoreRead;
 import dev.cetera.watch.WatchCounters;
 import dev.cetera.watch.WatchHub;
 import dev.cetera.watch.WatchLimits;
@@ -58,10 +58,6 @@ public final class WatchDispatcher {
     /// The minimum budget for previous values, which is enough for almost all revisions.
     private static final long MIN_PREV_KV_BUDGET_BYTES = 4 << 20;
 
-    /// The interval at which one catch-up may exceed the budget, because other clients may leave data unread for a
-    /// long time.
-    private static final long OVER_BUDGET_INTERVAL_NANOS = 60_000_000_000L;
-
     /// The maximum number of commands run between two dispatches from the ring.
     private static final int COMMANDS_PER_TURN = 256;
 
@@ -98,11 +94,12 @@ public final class WatchDispatcher {
     private final List<WatchCall> toFlush = new ArrayList<>();
     /// Calls that were sent nothing because unread events filled their budget.
     private final Set<WatchCall> throttled = new LinkedHashSet<>();
+    /// Calls that have been sent a part of a response, but not its end.
+    private final Set<WatchCall> transferring = new LinkedHashSet<>();
 
     private int pagesInFlight;
     private long nextTickNanos;
     private long nextLeaderCheckNanos;
-    private long nextOverBudgetNanos;
     private int checksWithoutLeader;
     /// The value of [WatchContext#rightsMoment] at which all watches were last authorized.
     private long authorizedAt;
@@ -128,7 +125,6 @@ public final class WatchDispatcher {
         this.hub = new WatchHub(ring, store, limits, counters);
         this.headers = new WatchHeaders(member);
         this.nextTickNanos = time.nanos();
-        this.nextOverBudgetNanos = nextTickNanos;
         this.nextLeaderCheckNanos = nextTickNanos + electionTimeoutNanos;
     }
 
@@ -148,7 +144,7 @@ public final class WatchDispatcher {
         }
     }
 
-    /// Restarts at `revision` after the store's contents have been replaced. Only the applier may call this.
+    /// Continues after `revision`, up to which watchers read from the store. Only the applier may call this.
     public void restart(long revision) {
         ring.restart(revision);
         wake.run();
@@ -215,6 +211,17 @@ public final class WatchDispatcher {
     void forget(WatchCall call) {
         calls.remove(call);
         throttled.remove(call);
+        transferring.remove(call);
+    }
+
+    /// Runs [WatchCall#checkTransfer] at each tick from now on, and returns the current time.
+    long beginTransfer(WatchCall call) {
+        transferring.add(call);
+        return time.nanos();
+    }
+
+    void endTransfer(WatchCall call) {
+        transferring.remove(call);
     }
 
     /// Notifies the call that it is ready once unread events fit their budget again.
@@ -252,6 +259,7 @@ public final class WatchDispatcher {
             nextTickNanos = now + TICK_NANOS;
             hub.tick(now);
             checkLeader(now);
+            List.copyOf(transferring).forEach(call -> call.checkTransfer(hub, now));
             if (memory.isFull()) {
                 calls.forEach(WatchCall::evictIfStalled);
             }
@@ -303,16 +311,9 @@ public final class WatchDispatcher {
         return Math.max(MIN_PREV_KV_BUDGET_BYTES, memory.eventCapacityBytes() - inFlightBytes.get());
     }
 
-    private @Nullable CatchUp nextPage() {
+    private @Nullable StoreRead nextPage() {
         long bytes = inFlightBytes.get() < SMALL_PAGE_THRESHOLD_BYTES ? Long.MAX_VALUE : SMALL_PAGE_BYTES;
-        var page = hub.nextCatchUp(bytes, prevKvBudget());
-        long now = time.nanos();
-        if (page != null || now - nextOverBudgetNanos < 0) {
-            return page;
-        }
-        var overBudgetPage = hub.nextCatchUp(bytes, Long.MAX_VALUE);
-        nextOverBudgetNanos = overBudgetPage == null ? now : now + OVER_BUDGET_INTERVAL_NANOS;
-        return overBudgetPage;
+        return hub.nextCatchUp(bytes, prevKvBudget());
     }
 
     private boolean startPageReads() {
@@ -346,7 +347,7 @@ public final class WatchDispatcher {
 
     // History reader threads
 
-    private void read(CatchUp page) {
+    private void read(StoreRead page) {
         @Nullable Throwable failure = null;
         try {
             page.read();

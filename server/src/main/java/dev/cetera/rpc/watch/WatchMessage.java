@@ -1,6 +1,7 @@
 package dev.cetera.rpc.watch;
 
 import com.google.protobuf.CodedOutputStream;
+import dev.cetera.watch.Events;
 import dev.cetera.watch.Response;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
@@ -10,10 +11,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An outgoing `WatchResponse`. It owns only the fields before `events`. The encoded events are shared by all
-/// recipients and are copied at most once, into the transport's buffer. Immutable.
+/// An outgoing `WatchResponse`, or a part of one. It owns only the fields before `events`. The encoded events are shared
+/// by all recipients and are copied at most once, into the transport's buffer. Immutable.
 final class WatchMessage {
     private static final int HEADER = 1;
     private static final int WATCH_ID = 2;
@@ -23,12 +25,49 @@ final class WatchMessage {
     private static final int CANCEL_REASON = 6;
     private static final int FRAGMENT = 7;
 
+    /// Empty except in the first part.
     private final byte[] head;
-    private final Response response;
 
-    private WatchMessage(byte[] head, Response response) {
+    private final Response response;
+    /// The size of the events in the later parts.
+    private final long laterBytes;
+
+    private WatchMessage(byte[] head, Response response, long laterBytes) {
         this.head = head;
         this.response = response;
+        this.laterBytes = laterBytes;
+    }
+
+    /// Creates one part of a message; see [dev.cetera.watch.WatchSink#sendPart].
+    static WatchMessage part(byte[] header, Response part, long offset, long eventBytes) {
+        var head = offset == 0 ? of(header, part).head : new byte[0];
+        return new WatchMessage(head, part, eventBytes - offset - part.events().size());
+    }
+
+    /// Creates the message that consists of these parts.
+    static WatchMessage join(List<WatchMessage> parts) {
+        var first = parts.getFirst();
+        var events = Events.concat(
+                parts.stream().map(part -> part.response.events()).toList());
+        return new WatchMessage(
+                first.head, Response.events(first.response.watchId(), first.response.revision(), events), 0);
+    }
+
+    boolean isFirst() {
+        return head.length > 0;
+    }
+
+    boolean isLast() {
+        return laterBytes == 0;
+    }
+
+    boolean isWhole() {
+        return isFirst() && isLast();
+    }
+
+    /// Returns the size of this part and the later ones.
+    int remainingSize() {
+        return Math.toIntExact(size() + laterBytes);
     }
 
     Response response() {
@@ -65,7 +104,7 @@ final class WatchMessage {
         } catch (IOException wrongSize) {
             throw new IllegalStateException("the watch response differs from its computed size", wrongSize);
         }
-        return new WatchMessage(head, response);
+        return new WatchMessage(head, response, 0);
     }
 
     private static int headSize(byte[] header, Response response) {
@@ -98,6 +137,16 @@ final class WatchMessage {
     void writeTo(OutputStream out) throws IOException {
         out.write(head);
         response.events().writeTo(out);
+    }
+
+    byte[] toByteArray() {
+        var out = new ByteArrayOutputStream(size());
+        try {
+            writeTo(out);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
+        }
+        return out.toByteArray();
     }
 
     /// Returns the message as a stream of known length, which grpc-java drains directly into its buffers.
@@ -144,14 +193,10 @@ final class WatchMessage {
             return bytes().read(into, from, length);
         }
 
-        private InputStream bytes() throws IOException {
+        private InputStream bytes() {
             var stream = copy;
             if (stream == null) {
-                var out = new ByteArrayOutputStream(drained ? 0 : message.size());
-                if (!drained) {
-                    message.writeTo(out);
-                }
-                stream = new ByteArrayInputStream(out.toByteArray());
+                stream = new ByteArrayInputStream(drained ? new byte[0] : message.toByteArray());
                 copy = stream;
             }
             return stream;

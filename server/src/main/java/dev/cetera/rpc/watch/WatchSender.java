@@ -1,9 +1,12 @@
 package dev.cetera.rpc.watch;
 
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.WatchSendMetrics;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.DirectConnection;
+import dev.cetera.rpc.PartialMessageSink;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -11,6 +14,8 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,14 +23,22 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends a watch call's messages to its client. Confined to the thread that drives the dispatcher.
 sealed interface WatchSender {
+    /// The size of a protobuf message is an `int`. This leaves some of it for the fields before the events.
+    long MAX_EVENT_BYTES = Integer.MAX_VALUE - 1024;
+
     /// Returns whether another message may be sent. After it returns false, the call is notified when capacity is
     /// available.
     boolean isReady();
 
-    /// Sends a message, at the latest with the next [#flush] at which the client is ready.
+    /// Sends a message or a part, at the latest with the next [#flush] at which the client is ready.
     void send(WatchMessage message);
 
     void flush();
+
+    /// See [dev.cetera.watch.WatchSink#maxEventBytes].
+    default long maxEventBytes() {
+        return MAX_EVENT_BYTES;
+    }
 
     /// Discards the queued messages when either side ends the call.
     void drop();
@@ -33,6 +46,9 @@ sealed interface WatchSender {
     /// Called at each tick while unread events exceed their budget. Resets the stream if its client has not read a
     /// response for ten such ticks.
     default void evictIfStalled() {}
+
+    /// Ends the call of a client that does not read, with an error after which it resumes its watches.
+    void abort();
 
     /// Closes the call after all messages that have been sent.
     void close(Status status);
@@ -66,6 +82,11 @@ sealed interface WatchSender {
         /// Non-empty only while the call is not ready.
         private final Queue<WatchMessage> waiting = new ArrayDeque<>();
 
+        /// Null if the caller needs whole messages.
+        private final @Nullable PartialMessageSink partSink;
+        /// The parts so far of a message for such a caller.
+        private final List<WatchMessage> gathered = new ArrayList<>();
+
         private long unsent;
         /// Set when the limit is reached, and cleared only when the queue is empty. Watchers that fall behind
         /// need a history page, which costs the same however few of its messages can be sent.
@@ -73,6 +94,7 @@ sealed interface WatchSender {
 
         private Unbatched(ServerCall<?, WatchMessage> call, int maxUnsentBytes, AtomicLong inFlightBytes) {
             this.call = call;
+            this.partSink = ChunkedResponseSink.of(call) instanceof PartialMessageSink sink ? sink : null;
             this.maxUnsentBytes = maxUnsentBytes;
             this.inFlightBytes = inFlightBytes;
         }
@@ -83,7 +105,26 @@ sealed interface WatchSender {
         }
 
         @Override
+        public long maxEventBytes() {
+            return partSink != null
+                    ? MAX_EVENT_BYTES
+                    : Math.min(MAX_EVENT_BYTES, HeapPlan.CURRENT.bytes(Budget.REVISION_EVENTS));
+        }
+
+        @Override
         public void send(WatchMessage message) {
+            if (partSink != null || message.isWhole()) {
+                enqueue(message);
+                return;
+            }
+            gathered.add(message);
+            if (message.isLast()) {
+                enqueue(WatchMessage.join(gathered));
+                gathered.clear();
+            }
+        }
+
+        private void enqueue(WatchMessage message) {
             waiting.add(message);
             count(MESSAGE_OVERHEAD_BYTES + message.size());
             full |= unsent >= maxUnsentBytes;
@@ -100,7 +141,11 @@ sealed interface WatchSender {
             while (!waiting.isEmpty() && call.isReady()) {
                 var next = waiting.remove();
                 count(-MESSAGE_OVERHEAD_BYTES - next.size());
-                call.sendMessage(next);
+                if (partSink == null || next.isLast()) {
+                    call.sendMessage(next);
+                } else {
+                    partSink.sendPart(next.toByteArray());
+                }
             }
             full &= !waiting.isEmpty();
         }
@@ -108,7 +153,13 @@ sealed interface WatchSender {
         @Override
         public void drop() {
             waiting.clear();
+            gathered.clear();
             count(-unsent);
+        }
+
+        @Override
+        public void abort() {
+            close(Status.INTERNAL.withDescription("the client did not read the stream in time"));
         }
 
         @Override
@@ -177,7 +228,9 @@ sealed interface WatchSender {
             }
             int more = batch.size() - before;
             unsent.addAndGet(before == 0 ? BATCH_OVERHEAD_BYTES + more : more);
-            sent.increment();
+            if (message.isFirst()) {
+                sent.increment();
+            }
             if (metrics != null) {
                 if (timing == null) {
                     timing = metrics.newBatch();
@@ -185,8 +238,9 @@ sealed interface WatchSender {
                 var response = message.response();
                 timing.add(response.events().count(), response.created() || response.canceled());
             }
-            if (batch.size() >= maxUnsentBytes / 2) {
-                flush(); // so that a long turn does not build one huge batch
+            // A long turn must not build one huge batch, and a part must end its batch.
+            if (batch.size() >= maxUnsentBytes / 2 || !message.isWhole()) {
+                flush();
             }
         }
 
@@ -214,8 +268,13 @@ sealed interface WatchSender {
         public void evictIfStalled() {
             if (unsent.get() > 0 && stalledTicks.incrementAndGet() == MAX_STALLED_TICKS) {
                 memory.evicted();
-                directConnection.abort(stream);
+                abort();
             }
+        }
+
+        @Override
+        public void abort() {
+            directConnection.abort(stream);
         }
 
         /// Does nothing, because no message stays here for longer than a turn.

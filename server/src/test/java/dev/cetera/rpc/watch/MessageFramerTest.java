@@ -45,6 +45,19 @@ class MessageFramerTest {
         }
 
         @Override
+        public void sendPart(Response part, long offset, long eventBytes) {
+            throw new IllegalStateException("every response fits in memory");
+        }
+
+        @Override
+        public long maxEventBytes() {
+            return 0;
+        }
+
+        @Override
+        public void tooLarge(long revision) {}
+
+        @Override
         public void nextRequest() {}
 
         DirectConnection.Frames framed() throws IOException {

@@ -16,9 +16,13 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Clients that do not read, or are far behind, are a burden to nobody.
 class WatchStallTest {
+    private static final int LARGE_KEYS = 400;
+
     private static WatchCreateRequest.Builder everything() {
         return WatchCreateRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("\0"))
@@ -109,6 +113,66 @@ class WatchStallTest {
             channel.shutdownNow();
         } finally {
             var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
+    }
+
+    /// Deletes 20 MB of values in one revision.
+    private static void deleteMuch(WatchTestServer server, WatchCreateRequest.Builder watch, WatchTestClient client)
+            throws InterruptedException {
+        var deletes = new WatchTestHistory.Op[LARGE_KEYS];
+        for (int i = 0; i < LARGE_KEYS; i++) {
+            server.put("k" + i, "v".repeat(50_000));
+            deletes[i] = new WatchTestHistory.Op("k" + i, null);
+        }
+        client.create(watch.setPrevKv(true));
+        client.read();
+        client.next();
+        server.apply(deletes);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLargeRevisionIsReadAsTheClientReadsAndNothingInterleaves(boolean fragment) throws Exception {
+        try (var server = WatchTestServer.start()) {
+            var client = server.openWithoutReading();
+            deleteMuch(server, everything().setFragment(fragment), client);
+            await(
+                    "the transfer has begun",
+                    Duration.ofSeconds(20),
+                    () -> counters(server).events() > 0);
+            client.create(everything());
+            long next = server.put("after", "v");
+            assertThat(counters(server).events()).isLessThan(LARGE_KEYS / 4);
+
+            client.readOn();
+            int events = 0;
+            for (boolean more = true; more; ) {
+                var response = client.next();
+                assertThat(response.getEventsList())
+                        .isNotEmpty()
+                        .allMatch(event -> event.getPrevKv().getValue().size() == 50_000);
+                events += response.getEventsCount();
+                more = response.getFragment();
+                assertThat(more).isEqualTo(fragment && events < LARGE_KEYS);
+            }
+            assertThat(events).isEqualTo(LARGE_KEYS);
+            assertThat(client.next().getCreated()).isTrue();
+            assertEvents(client, next, 1);
+            assertThat(server.past.openReads).hasValue(0);
+        }
+    }
+
+    @Test
+    void aClientThatStallsInALargeRevisionIsResetAndReleasesTheStore() throws Exception {
+        try (var server = WatchTestServer.startImpatient()) {
+            var stalled = server.openWithoutReading();
+            deleteMuch(server, everything(), stalled);
+            await(
+                    "its stream and its read are closed",
+                    Duration.ofSeconds(20),
+                    () -> counters(server).streams() == 0 && server.past.openReads.get() == 0);
+            stalled.read();
+            assertThat(stalled.end().getCode()).isEqualTo(Status.Code.INTERNAL);
         }
     }
 

@@ -1,0 +1,57 @@
+package dev.cetera.http.json;
+
+import dev.cetera.apply.ResponseMemoryBudget;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Joins the first parts of a stream's message while memory is available, because some clients treat each HTTP chunk as
+/// one message. Confined to the event loop.
+final class MessageParts {
+    /// As JSON, this is more than [JsonResponse] writes in one chunk.
+    private static final int MAX_HELD_BYTES = 6 << 20;
+
+    private final ResponseMemoryBudget budget;
+    private final List<byte[]> held = new ArrayList<>();
+    private int heldBytes;
+    /// Whether a part of the current message has been passed on, after which joining has no use.
+    private boolean split;
+
+    MessageParts(ResponseMemoryBudget budget) {
+        this.budget = budget;
+    }
+
+    /// Keeps a part that is not the last, and returns whether it did.
+    boolean hold(byte[] part) {
+        if (split || heldBytes + part.length > MAX_HELD_BYTES || !budget.tryTake(part.length)) {
+            return false;
+        }
+        held.add(part);
+        heldBytes += part.length;
+        return true;
+    }
+
+    /// Returns the bytes reserved from the budget. [#take] passes the reservation to its caller.
+    long heldBytes() {
+        return heldBytes;
+    }
+
+    /// Returns the parts that are held, followed by the given one.
+    byte[] take(byte[] part, boolean isLast) {
+        split = !isLast;
+        if (held.isEmpty()) {
+            return part;
+        }
+        var joined = ByteBuffer.allocate(heldBytes + part.length);
+        held.forEach(joined::put);
+        held.clear();
+        heldBytes = 0;
+        return joined.put(part).array();
+    }
+
+    void drop() {
+        budget.giveBack(heldBytes);
+        held.clear();
+        heldBytes = 0;
+    }
+}

@@ -1,0 +1,124 @@
+package dev.cetera.watch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RevisionChanges;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// Sends one large revision to one watcher, while it is read from the store. Each [#read] yields at most one part. With
+/// `fragment`, each part is a response of its own. Otherwise the first reads compute the size of the single response,
+/// which gRPC sends ahead of a message.
+///
+/// From the first read until [#close], it holds the store's contents, so a compaction cannot truncate the revision.
+/// Confined to one thread at a time, except that the hub may close it during a read.
+final class Transfer extends StoreRead {
+    final Watcher watcher;
+    final long revision;
+
+    private final HistorySource historySource;
+    private final WatchLimits limits;
+    private final long maxResponseBytes;
+
+    private @Nullable RevisionEvents events;
+    private boolean measured;
+    private long sentBytes;
+
+    // Results of read()
+    private Events part = Events.NONE;
+    private long compacted;
+
+    @GuardedBy("this")
+    private boolean reading;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    Transfer(Watcher watcher, HistorySource historySource, WatchLimits limits) {
+        super(watcher.stream);
+        this.watcher = watcher;
+        this.revision = watcher.next;
+        this.historySource = historySource;
+        this.limits = limits;
+        this.maxResponseBytes = watcher.stream.sink.maxEventBytes();
+        this.measured = watcher.fragment;
+    }
+
+    @Override
+    public void read() throws IOException {
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            reading = true;
+        }
+        try {
+            readPart();
+        } finally {
+            synchronized (this) {
+                reading = false;
+                if (closed) {
+                    close();
+                }
+            }
+        }
+    }
+
+    private void readPart() throws IOException {
+        if (events == null) {
+            var group = watcher.watcherGroup;
+            if (!(historySource.changes(revision, group.range()) instanceof Outcome.Done<RevisionChanges>(var found))) {
+                compacted = historySource.compacted();
+                return;
+            }
+            events = new RevisionEvents(found, group.view());
+        }
+        if (measured) {
+            part = events.next(limits.partBytes(), limits.scanSteps());
+        } else {
+            measured = events.measure(limits.scanSteps());
+        }
+    }
+
+    /// Returns the compact revision if a compaction prevented the first read, otherwise 0.
+    long compacted() {
+        return compacted;
+    }
+
+    /// Returns whether the events exceed what the stream can send as one message.
+    boolean isTooLarge() {
+        return responseBytes() > maxResponseBytes;
+    }
+
+    /// Returns the size of all events, for a watcher without `fragment`.
+    long responseBytes() {
+        return events == null ? 0 : events.measuredBytes();
+    }
+
+    /// Returns the size of the parts that have been taken.
+    long sentBytes() {
+        return sentBytes;
+    }
+
+    /// Returns the events of the last read, which may be none.
+    Events takePart() {
+        var taken = part;
+        part = Events.NONE;
+        sentBytes += taken.size();
+        return taken;
+    }
+
+    /// Returns whether all parts have been taken.
+    boolean isComplete() {
+        return watcher.fragment ? events != null && events.isAtEnd() : measured && sentBytes == responseBytes();
+    }
+
+    /// Releases the store, or leaves that to the read in progress. Idempotent.
+    synchronized void close() {
+        closed = true;
+        if (!reading && events != null) {
+            events.close();
+            events = null;
+        }
+    }
+}
