@@ -6,6 +6,7 @@ import dev.cetera.lab.differential.DifferentialCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
 import dev.cetera.lab.load.BackupLag;
 import dev.cetera.lab.load.Bench;
+import dev.cetera.lab.load.Capacity;
 import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Idle;
 import dev.cetera.lab.load.Pauses;
@@ -27,6 +28,7 @@ import picocli.CommandLine.Command;
             BackupLag.class,
             Bench.class,
             CampaignCommand.class,
+            Capacity.class,
             CompareCommand.class,
             DifferentialCommand.class,
             Footprint.class,

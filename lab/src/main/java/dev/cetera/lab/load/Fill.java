@@ -1,6 +1,7 @@
 package dev.cetera.lab.load;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import io.grpc.CallOptions;
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 
 /// Writes the first keys of a [Dataset] in index order, in transactions of many puts. Single-use. Its writers share
 /// only the index of the next key.
@@ -30,13 +32,18 @@ final class Fill {
     private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
     private static final int REPORT_KEYS = 1_000_000;
 
-    private final Dataset dataset;
+    private final IntFunction<PutRequest> put;
     private final int keys;
     private final Channel channel;
     private final AtomicLong next = new AtomicLong();
 
     Fill(Dataset dataset, int keys, Channel channel) {
-        this.dataset = dataset;
+        this(dataset::put, keys, channel);
+    }
+
+    /// Writes the puts that `put` returns for the indexes below `keys`.
+    Fill(IntFunction<PutRequest> put, int keys, Channel channel) {
+        this.put = put;
         this.keys = keys;
         this.channel = channel;
     }
@@ -61,7 +68,7 @@ final class Fill {
                 int end = (int) Math.min(keys, first + PUTS_PER_TXN);
                 var txn = TxnRequest.newBuilder();
                 for (int index = (int) first; index < end; index++) {
-                    txn.addSuccess(RequestOp.newBuilder().setRequestPut(dataset.put(index)));
+                    txn.addSuccess(RequestOp.newBuilder().setRequestPut(put.apply(index)));
                 }
                 send(txn.build().toByteArray());
                 if (end % REPORT_KEYS == 0) {

@@ -28,21 +28,32 @@ final class Sockets implements AutoCloseable {
 
     /// Opens `count` connections, or as many as the server accepts. Reports a shortfall to `progress`.
     Sockets(String endpoint, int count, Progress progress) throws IOException {
-        var server = new InetSocketAddress(
-                InetAddress.getLoopbackAddress(), Connections.parse(endpoint).getPort());
         try {
             for (int i = 0; i < count; i++) {
-                var socket = new Socket();
-                open.add(socket);
-                byte[] from = {127, 0, 0, (byte) (1 + i / PER_ADDRESS)};
-                socket.bind(new InetSocketAddress(InetAddress.getByAddress(from), 0));
-                socket.connect(server, CONNECT_TIMEOUT_MILLIS);
+                open.add(connect(endpoint, i));
             }
         } catch (SocketTimeoutException _) {
-            open.removeLast().close();
             progress.println("  the server lets in " + open.size() + " connections of " + count);
         } catch (IOException e) {
             close();
+            throw e;
+        }
+    }
+
+    /// Opens a connection to a local server.
+    ///
+    /// @param index the number of connections that the caller has opened before
+    static Socket connect(String endpoint, int index) throws IOException {
+        var server = new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), Connections.parse(endpoint).getPort());
+        byte[] from = {127, 0, 0, (byte) (1 + index / PER_ADDRESS)};
+        var socket = new Socket();
+        try {
+            socket.bind(new InetSocketAddress(InetAddress.getByAddress(from), 0));
+            socket.connect(server, CONNECT_TIMEOUT_MILLIS);
+            return socket;
+        } catch (IOException e) {
+            socket.close();
             throw e;
         }
     }
