@@ -146,13 +146,18 @@ use_users_collector() {
   jvm=("${kept[@]}" "$users_collector")
 }
 
-# Adds to `jvm` a least size of a member's heap, unless the user has said how large it is to be. In less, a load that comes
-# to a nearly empty member has it collect all the time. What is not used of it takes no memory.
-# Its arguments are added on the same condition.
-least_heap() {
+# Adds to `jvm` the default sizes of a member's heap, except where the user has set them.
+default_heap() {
+  # In a smaller heap, a nearly empty member would collect all the time under load. The unused part takes no memory.
   case $users_options in
-    *-Xm[sx]* | *HeapSize=* | *RAM*) ;;
-    *) jvm+=(-XX:MinHeapSize=96m -XX:InitialHeapSize=96m "$@") ;;
+    *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
+    *) jvm+=(-XX:MinHeapSize=96m -XX:InitialHeapSize=96m) ;;
+  esac
+  # The rest of the memory is for the JVM itself, network buffers and the page cache. Below about 330 MiB they need more of it.
+  # Any explicit percentage lets the heap of a large machine outgrow compressed pointers, unless these are requested too.
+  case $users_options in
+    *-Xmx* | *MaxHeapSize=* | *MaxRAMPercentage=* | *MinRAMPercentage=*) ;;
+    *) jvm+=(-XX:MaxRAMPercentage=60 -XX:MinRAMPercentage=37.5 -XX:+UseCompressedOops) ;;
   esac
 }
 

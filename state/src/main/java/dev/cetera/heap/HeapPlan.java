@@ -7,6 +7,9 @@ import dev.cetera.heap.HeapPlan.Budget;
 /// A fixed budget always has its full size. A pooled budget has a small guaranteed size, and borrows the rest from the
 /// [HeapPool]. One kind of load can therefore use much of the heap, while all kinds together still fit.
 ///
+/// The first [#POOL_GROWTH_BYTES] of heap beyond [#MIN_HEAP_BYTES] go to the pool and the key index: the replication
+/// queues and the guarantees are large enough by then, whereas the number of clients needs memory.
+///
 /// From [#MIN_HEAP_BYTES] on, [#memberBytes] and [#proxyBytes] leave an eighth of the heap to the garbage collector
 /// and to what no budget counts. Immutable.
 public record HeapPlan(long heapBytes) {
@@ -19,12 +22,19 @@ public record HeapPlan(long heapBytes) {
     /// Sizes are given in 256ths of the heap, which are MiB of the smallest heap.
     private static final int PARTS = 256;
 
-    private static final int POOL_PARTS = 84;
+    private static final long POOL_GROWTH_BYTES = 384L << 20;
+
+    /// The pool of a heap up to [#MIN_HEAP_BYTES].
+    private static final int MIN_POOL_PARTS = 84;
+
     private static final int PROXY_POOL_PARTS = 68;
 
-    /// The most that one budget borrows. The rest of the pool keeps a member usable while one kind of load, such as
+    /// The part of the pool that no single budget borrows. It keeps a member usable while one kind of load, such as
     /// leaked leases or watchers, stays at its limit.
-    private static final int LOAN_PARTS = POOL_PARTS - 12;
+    private static final int SPARE_POOL_PARTS = 12;
+
+    /// The most parts of a budget that may borrow all the rest of the pool.
+    private static final int WHOLE_POOL = -1;
 
     private static final int NO_CAP = Integer.MAX_VALUE;
 
@@ -48,20 +58,22 @@ public record HeapPlan(long heapBytes) {
     public enum Budget {
         // Pooled: the guaranteed parts, and the most parts
         REQUESTS(Use.SERVING, 6, 32),
-        STREAMS(Use.SERVING, 2, 2 + LOAN_PARTS),
+        STREAMS(Use.SERVING, 2, WHOLE_POOL),
         CHUNKS(Use.SERVING, 2, 32),
-        CONNECTIONS(Use.SERVING, 2, 2 + LOAN_PARTS),
+        /// What has arrived of the requests that wait for [#REQUESTS] or [#PEER_REQUESTS].
+        WAITING_REQUESTS(Use.SERVING, 0, 48),
+        CONNECTIONS(Use.SERVING, 2, WHOLE_POOL),
         PEER_REQUESTS(Use.MEMBER, 1, 32),
         PEER_STREAMS(Use.MEMBER, 1, 16),
         PEER_CHUNKS(Use.MEMBER, 1, 32),
-        WATCHERS(Use.MEMBER, 2, 2 + LOAN_PARTS),
+        WATCHERS(Use.MEMBER, 2, WHOLE_POOL),
         EVENTS(Use.MEMBER, 3, 39),
-        RESPONSES(Use.MEMBER, 2, 2 + LOAN_PARTS),
+        RESPONSES(Use.MEMBER, 2, WHOLE_POOL),
         GATEWAY_RESPONSES(Use.MEMBER, 2, 32),
         /// Applied changes that are not yet in the backend file.
         BACKEND_CHANGES(Use.APPLYING, 8, 32, 0, 512),
         /// The key index, leases, users and roles, and the v2 store.
-        STATE(Use.MEMBER, 32, 32 + LOAN_PARTS),
+        STATE(Use.MEMBER, 32, WHOLE_POOL),
 
         // Fixed: the parts, the floor in MiB, and the cap in MiB
         /// The memtables of the key index, which are part of [#STATE].
@@ -127,16 +139,40 @@ public record HeapPlan(long heapBytes) {
             this.floorBytes = (long) floorMib << 20;
             this.capBytes = (long) capMib << 20;
         }
+
+        /// Returns whether the guarantee is a share of the whole heap, and not of [HeapPlan#baseBytes].
+        private boolean followsHeap() {
+            return switch (use) {
+                case NESTED -> this != CATCH_UP_LOG && this != OUTBOUND_MESSAGES;
+                case PROXY -> true;
+                default -> this == STATE;
+            };
+        }
     }
 
     /// Returns the size of a fixed budget, or the most that a pooled one may use.
     public long bytes(Budget budget) {
-        return Math.clamp(parts(budget.maxParts), budget.floorBytes, budget.capBytes);
+        if (budget.maxParts == budget.guaranteedParts) {
+            return guaranteedBytes(budget);
+        }
+        return budget.maxParts == WHOLE_POOL
+                ? guaranteedBytes(budget) + poolBytes() - baseBytes() / PARTS * SPARE_POOL_PARTS
+                : Math.clamp(parts(budget.maxParts), budget.floorBytes, budget.capBytes);
     }
 
     /// Returns the size that a budget has regardless of the others.
     public long guaranteedBytes(Budget budget) {
-        return Math.clamp(parts(budget.guaranteedParts), budget.floorBytes, budget.capBytes);
+        long part = (budget.followsHeap() ? heapBytes : baseBytes()) / PARTS;
+        return Math.clamp(part * budget.guaranteedParts, budget.floorBytes, budget.capBytes);
+    }
+
+    /// Returns the heap without what has gone to the pool.
+    private long baseBytes() {
+        return Math.max(Math.min(heapBytes, MIN_HEAP_BYTES), heapBytes - POOL_GROWTH_BYTES);
+    }
+
+    private long poolBytes() {
+        return Math.max(parts(MIN_POOL_PARTS), parts(PARTS - PARTS / 8) - memberGuarantees());
     }
 
     /// Returns a new share for a pooled budget.
@@ -146,7 +182,7 @@ public record HeapPlan(long heapBytes) {
 
     /// Returns a new pool, for one member.
     public HeapPool newPool() {
-        return new HeapPool(parts(POOL_PARTS));
+        return new HeapPool(poolBytes());
     }
 
     /// Returns a new pool, for one proxy.
@@ -156,8 +192,11 @@ public record HeapPlan(long heapBytes) {
 
     /// Returns the most that the budgets of a member hold at once.
     long memberBytes() {
-        return parts(POOL_PARTS)
-                + sum(Use.SERVING)
+        return poolBytes() + memberGuarantees();
+    }
+
+    private long memberGuarantees() {
+        return sum(Use.SERVING)
                 + sum(Use.MEMBER)
                 + Math.max(sum(Use.LEADER), sum(Use.FOLLOWER))
                 + Math.max(sum(Use.APPLYING), sum(Use.INSTALLING));

@@ -3,6 +3,7 @@ package dev.cetera.heap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.heap.HeapPlan.Budget;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -53,6 +54,24 @@ class HeapPlanTest {
         var plan = new HeapPlan(HeapPlan.MIN_HEAP_BYTES);
         assertThat(plan.bytes(Budget.INDEX_CHANGES) + plan.bytes(Budget.INDEX_CACHE))
                 .isLessThan(plan.guaranteedBytes(Budget.STATE));
+    }
+
+    @Test
+    void oneKindOfLoadCanUseMostOfTheHeapOfAContainerOfOneGibibyte() {
+        var plan = new HeapPlan(614 * MIB);
+        for (var budget : List.of(Budget.WATCHERS, Budget.CONNECTIONS, Budget.STREAMS, Budget.STATE)) {
+            assertThat(plan.bytes(budget)).as("%s", budget).isGreaterThan(plan.heapBytes() / 2);
+        }
+    }
+
+    @Test
+    void noBudgetShrinksWhenTheHeapGrows() {
+        for (long heap = 32 * MIB; heap < 4096 * MIB; heap += 16 * MIB) {
+            for (var budget : Budget.values()) {
+                assertThat(new HeapPlan(heap + 16 * MIB).bytes(budget))
+                        .isGreaterThanOrEqualTo(new HeapPlan(heap).bytes(budget));
+            }
+        }
     }
 
     @Test
