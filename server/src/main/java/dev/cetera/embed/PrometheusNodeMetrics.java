@@ -7,6 +7,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
+import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.runtime.MemberRuntime;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.MemberConfig;
@@ -64,6 +65,8 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         metrics.mvcc.slowWatchers.follow(() -> watches.turns().counters().slowWatchers());
         var state = member.stateMemory();
         metrics.memory.follow("state", state.limitBytes(), state::usedBytes, member::growthRefusals);
+        metrics.memory.follow(
+                "proposals", PendingProposals.MAX_WAITING_BYTES, member::proposalBytes, member::proposalRefusals);
         var watch = watches.turns().memory();
         metrics.memory.follow(
                 "watchers",

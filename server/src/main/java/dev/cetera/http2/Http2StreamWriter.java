@@ -66,6 +66,9 @@ final class Http2StreamWriter implements DirectConnection {
     /// A chunk above this size, which only a large key-value causes, needs a reservation.
     private static final int OVERSIZED_BYTES = 2 * MAX_CHUNK_BYTES;
 
+    /// What a chunk reserves until its size is known. It suffices for any key-value under the default request limit.
+    private static final int EXPECTED_CHUNK_BYTES = 1600 << 10;
+
     private final GrpcHttp2ConnectionHandler connection;
     private final ConnectionTimeouts timeouts;
     private final LongConsumer counter;
@@ -115,7 +118,8 @@ final class Http2StreamWriter implements DirectConnection {
         this.connection = connection;
         this.timeouts = listenerContext.times();
         this.counter = listenerContext.served().answered();
-        this.responseBacklog = new ResponseBacklog(listenerContext.unsent());
+        this.responseBacklog = new ResponseBacklog(
+                listenerContext.unsent(), listenerContext.memory().unsentRefusals());
         this.chunkBudget = listenerContext.memory().chunks();
         this.calls = calls;
     }
@@ -436,6 +440,13 @@ final class Http2StreamWriter implements DirectConnection {
         private @Nullable ByteBuf prefix;
         private long remainingBytes;
         private boolean awaitingChunk;
+
+        /// The memory of the chunk that is being produced.
+        private volatile @Nullable Reservation chunkReservation;
+
+        /// The same as `chunkReservation` while that waits for its turn; otherwise null.
+        private @Nullable Reservation waitingReservation;
+
         private boolean finished;
         private int checksLeft;
         private int idleChecks;
@@ -477,8 +488,29 @@ final class Http2StreamWriter implements DirectConnection {
                 awaitingChunk = true;
                 pendingChunks++;
                 idleChecks = 0;
-                source.next(chunkSize(stream), this);
+                produce(chunkSize(stream));
             }
+        }
+
+        /// Asks for a chunk when there is memory for it, because a chunk that exists can no longer wait.
+        private void produce(int size) {
+            var reservation =
+                    account.reserve(() -> context.executor().execute(() -> abort(id, Http2Error.ENHANCE_YOUR_CALM)));
+            chunkReservation = reservation;
+            long bytes = chunkBudget.capped(HeapSize.ofArray(Math.min(remainingBytes, EXPECTED_CHUNK_BYTES)));
+            if (remainingBytes <= OVERSIZED_BYTES || (reservation.pin() && reservation.admit(bytes))) {
+                source.next(size, this);
+                return;
+            }
+            waitingReservation = reservation;
+            reservation.await(bytes, context.executor(), admitted -> {
+                waitingReservation = null;
+                if (admitted && !finished) {
+                    source.next(size, this);
+                } else {
+                    none();
+                }
+            });
         }
 
         private int chunkSize(Http2Stream stream) {
@@ -491,12 +523,14 @@ final class Http2StreamWriter implements DirectConnection {
 
         @Override
         public void piece(byte[] piece, int length, boolean last) {
-            var reservation =
-                    account.reserve(() -> context.executor().execute(() -> abort(id, Http2Error.ENHANCE_YOUR_CALM)));
-            if (length > OVERSIZED_BYTES && !reservation.growTo(HeapSize.ofArray(piece.length))) {
+            var reservation = Objects.requireNonNull(chunkReservation);
+            long bytes = length > OVERSIZED_BYTES ? HeapSize.ofArray(piece.length) : 0;
+            if (bytes > 0 && !reservation.growTo(bytes)) {
                 none();
                 return;
             }
+            reservation.shrinkTo(bytes);
+            reservation.unpin();
             context.executor().execute(() -> {
                 try {
                     write(Unpooled.wrappedBuffer(piece, 0, length), last, reservation);
@@ -508,6 +542,7 @@ final class Http2StreamWriter implements DirectConnection {
 
         @Override
         public void none() {
+            Objects.requireNonNull(chunkReservation).release();
             context.executor().execute(() -> {
                 abortResponse();
                 onChunkDone(this);
@@ -575,6 +610,9 @@ final class Http2StreamWriter implements DirectConnection {
         private void end() {
             finished = true;
             deferred.remove(this);
+            if (waitingReservation != null) {
+                waitingReservation.release();
+            }
             if (checkTimer != null) {
                 checkTimer.cancel(false);
             }

@@ -8,21 +8,29 @@ import dev.cetera.memory.Reservation;
 import dev.cetera.rpc.CallKind;
 import dev.cetera.rpc.DirectConnection.Frames;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
-/// Reserves memory for the gRPC calls of one connection before their headers and data are retained, and refuses those
-/// that do not fit with `RESOURCE_EXHAUSTED`.
+/// Reserves memory for the gRPC calls of one connection before their headers and data are retained.
+///
+/// A short call that does not fit waits for its turn. Its frames are held meanwhile, and its flow-control window bounds
+/// them; the window is widened to the request's length once that is reserved. The connection is still read, so other
+/// calls, renewals and pings continue. Other calls that do not fit are refused with `RESOURCE_EXHAUSTED`.
 ///
 /// Data for grpc-java is copied to the heap. A retained frame would pin a whole read buffer in direct memory, which the
 /// WAL, the backend and peer connections need.
@@ -45,9 +53,29 @@ final class RequestAdmission {
     /// accumulate for a client that does not read its socket.
     private static final long MAX_UNWRITTEN_BYTES = 16 << 20;
 
+    /// What is added to the connection's window, and at most to a stream's. Netty refills the former as data arrives.
+    private static final int WIDE_WINDOW_BYTES = 8 << 20;
+
+    /// What becomes of a DATA frame.
+    enum Verdict {
+        ADMITTED,
+        /// A copy is kept, and is passed to the [Receiver] when the call is admitted.
+        HELD,
+        REFUSED
+    }
+
+    /// Takes admitted data, and returns the number of bytes to return to flow control.
+    interface Receiver {
+        int receive(ChannelHandlerContext ctx, int stream, ByteBuf data, int padding, boolean endStream)
+                throws Http2Exception;
+    }
+
+    private record HeldFrame(byte[] data, boolean endStream) {}
+
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler connection;
     private final Http2StreamWriter.Calls services;
+    private final Receiver receiver;
     private final ClientMemory memory;
     private final MemoryBudget.Account requests;
     private final MemoryBudget.Account streams;
@@ -55,14 +83,20 @@ final class RequestAdmission {
     private final SequencedSet<Integer> draining = new LinkedHashSet<>();
     private boolean flushing;
 
+    /// Null until a call has to wait.
+    private MemoryBudget.@Nullable Account waiting;
+
     RequestAdmission(
             ChannelHandlerContext ctx,
             Http2ConnectionHandler connection,
             Http2StreamWriter.Calls services,
-            ClientMemory memory) {
+            Receiver receiver,
+            ClientMemory memory)
+            throws Http2Exception {
         this.ctx = ctx;
         this.connection = connection;
         this.services = services;
+        this.receiver = receiver;
         this.memory = memory;
         this.requests = memory.requests().open();
         this.streams = memory.streams().open();
@@ -70,6 +104,7 @@ final class RequestAdmission {
             requests.close();
             streams.close();
         });
+        widenWindow(Http2CodecUtil.CONNECTION_STREAM_ID, WIDE_WINDOW_BYTES);
     }
 
     /// Accounts for a HEADERS frame. Returns false if the call is refused and the frame must be dropped.
@@ -77,8 +112,13 @@ final class RequestAdmission {
         if (isDraining(stream)) {
             return false;
         }
-        if (calls.containsKey(stream)) {
-            return true;
+        var known = calls.get(stream);
+        if (known != null) {
+            if (known.held == null) {
+                return true;
+            }
+            refuse(stream); // trailers, which no gRPC client sends, must not pass the held frames
+            return false;
         }
         if (ctx.channel().bytesBeforeWritable() > MAX_UNWRITTEN_BYTES) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many unread responses");
@@ -94,17 +134,34 @@ final class RequestAdmission {
         return false;
     }
 
-    /// Accounts for a DATA frame. Returns false if the call is refused and the frame must be dropped.
-    boolean admit(int stream, ByteBuf data, boolean endStream) {
+    /// Accounts for a DATA frame, which the caller must drop unless it is admitted.
+    Verdict admit(int stream, ByteBuf data, boolean endStream) throws Http2Exception {
         var call = calls.get(stream);
         if (call == null) {
-            return !isDraining(stream);
+            return isDraining(stream) ? Verdict.REFUSED : Verdict.ADMITTED;
         }
-        if (call.receive(data, endStream)) {
-            return true;
+        if (!call.receive(data, endStream)) {
+            refuse(stream);
+            return Verdict.REFUSED;
         }
-        refuse(stream);
-        return false;
+        return call.held == null ? Verdict.ADMITTED : Verdict.HELD;
+    }
+
+    private MemoryBudget.Account waiting() {
+        if (waiting == null) {
+            var account = memory.waiting().open();
+            ctx.channel().closeFuture().addListener(_ -> account.close());
+            waiting = account;
+        }
+        return waiting;
+    }
+
+    /// Lets the client send `length` bytes without waiting for further window updates.
+    private void widenWindow(int id, long length) throws Http2Exception {
+        var stream = connection.connection().stream(id);
+        if (stream != null) {
+            connection.decoder().flowController().incrementWindowSize(stream, (int) Math.min(length, WIDE_WINDOW_BYTES));
+        }
     }
 
     /// Records that grpc-java has been given the call.
@@ -180,6 +237,10 @@ final class RequestAdmission {
         if (draining.size() > MAX_DRAINING && hasResponded(draining.getFirst())) {
             reset(draining.removeFirst(), Http2Error.NO_ERROR);
         }
+        flushSoon();
+    }
+
+    private void flushSoon() {
         if (!flushing) {
             flushing = true;
             ctx.executor().execute(() -> {
@@ -217,6 +278,15 @@ final class RequestAdmission {
         private long bufferedBytes;
         private boolean delegated;
 
+        /// The length that the request's prefix declares.
+        private long announcedBytes;
+
+        /// Covers a short call and its held frames while `callReservation` cannot.
+        private @Nullable Reservation waitingReservation;
+
+        /// The frames that have arrived; null unless the call is waiting for its turn.
+        private @Nullable List<HeldFrame> held;
+
         Call(int stream, Http2Headers headers) {
             var path = headers.path();
             this.stream = stream;
@@ -235,11 +305,22 @@ final class RequestAdmission {
         }
 
         boolean open(boolean endStream) {
+            if (kind == CallKind.SHORT) {
+                // The call joins the queue at its first frame, which declares its length.
+                return callReservation.admit(baseBytes) || waitingReservation().growTo(baseBytes);
+            }
             boolean waitsIndefinitely = kind == CallKind.STREAMING || (kind == CallKind.LONG_LIVED && endStream);
             return (!waitsIndefinitely || callReservation.pin()) && callReservation.growTo(baseBytes);
         }
 
-        boolean receive(ByteBuf data, boolean endStream) {
+        private Reservation waitingReservation() {
+            if (waitingReservation == null) {
+                waitingReservation = waiting().reserve(this::evicted);
+            }
+            return waitingReservation;
+        }
+
+        boolean receive(ByteBuf data, boolean endStream) throws Http2Exception {
             int length = data.readableBytes();
             boolean first = bufferedBytes == 0;
             bufferedBytes += FRAME_OVERHEAD_BYTES + length;
@@ -247,15 +328,79 @@ final class RequestAdmission {
             if (kind == CallKind.STREAMING) {
                 return messages.growTo(bufferedBytes - FREE_STREAM_BYTES);
             }
-            long needed = bufferedBytes;
+            long needed = baseBytes + bufferedBytes;
             if (first && length >= Frames.PREFIX_BYTES) {
-                long announced = data.getUnsignedInt(data.readerIndex() + 1);
+                announcedBytes = data.getUnsignedInt(data.readerIndex() + 1);
                 var budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
                 // A frame holds up to 16 KiB, and its heap overhead is less than 1/64 of that.
-                needed = Math.max(needed, budget.advance(HeapSize.ofArray(announced) + announced / 64));
+                needed = Math.max(
+                        needed, baseBytes + budget.advance(HeapSize.ofArray(announcedBytes) + announcedBytes / 64));
             }
-            return callReservation.growTo(baseBytes + needed)
-                    && (kind == CallKind.SHORT || !endStream || callReservation.pin());
+            if (kind == CallKind.LONG_LIVED) {
+                return callReservation.growTo(needed) && (!endStream || callReservation.pin());
+            }
+            if (!first) {
+                return held == null ? callReservation.growTo(needed) : hold(held, data, endStream);
+            }
+            if (callReservation.admit(needed)) {
+                admitted();
+                return true;
+            }
+            held = new ArrayList<>();
+            if (!waitingReservation().pin() || !hold(held, data, endStream)) {
+                return false;
+            }
+            callReservation.shrinkTo(0);
+            callReservation.await(needed, ctx.executor(), this::waited);
+            return true;
+        }
+
+        private boolean hold(List<HeldFrame> frames, ByteBuf data, boolean endStream) {
+            // Reserving the whole window at once refuses a call at its start, not after it has waited.
+            long expected = Math.min(announcedBytes, ClientMemory.WINDOW_BYTES) + 8 * FRAME_OVERHEAD_BYTES;
+            if (!waitingReservation().growTo(baseBytes + Math.max(bufferedBytes, expected))) {
+                return false;
+            }
+            frames.add(new HeldFrame(ByteBufUtil.getBytes(data), endStream));
+            return true;
+        }
+
+        private void admitted() throws Http2Exception {
+            if (waitingReservation != null) {
+                waitingReservation.release();
+            }
+            if (announcedBytes > ClientMemory.WINDOW_BYTES) {
+                widenWindow(stream, announcedBytes);
+            }
+        }
+
+        private void waited(boolean admitted) {
+            var frames = held;
+            if (frames == null) {
+                return; // the call has ended
+            }
+            held = null;
+            if (!admitted || !callReservation.growTo(baseBytes + bufferedBytes)) {
+                refuse(stream);
+                return;
+            }
+            try {
+                admitted();
+                for (var frame : frames) {
+                    deliver(frame);
+                }
+            } catch (Http2Exception | RuntimeException broken) {
+                connection.onError(ctx, false, broken);
+            }
+            flushSoon();
+        }
+
+        private void deliver(HeldFrame frame) throws Http2Exception {
+            var open = connection.connection().stream(stream);
+            if (open != null && !open.isResetSent() && calls.containsKey(stream)) {
+                int bytes = receiver.receive(ctx, stream, Unpooled.wrappedBuffer(frame.data()), 0, frame.endStream());
+                boolean _ = connection.decoder().flowController().consumeBytes(open, bytes);
+            }
         }
 
         void consumed(int length) {
@@ -268,6 +413,10 @@ final class RequestAdmission {
         }
 
         void close() {
+            held = null;
+            if (waitingReservation != null) {
+                waitingReservation.release();
+            }
             callReservation.close();
             if (kind == CallKind.STREAMING) {
                 messages.close();

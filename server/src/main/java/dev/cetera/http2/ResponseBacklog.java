@@ -1,7 +1,8 @@
 package dev.cetera.http2;
 
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.RefusalLog;
 import dev.cetera.rpc.ChunkedResponseSink;
-import io.netty.util.internal.PlatformDependent;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,10 +29,10 @@ final class ResponseBacklog {
     /// The overhead of a queued call, in addition to its request.
     private static final long CALL_BYTES = 1024;
 
-    /// The total for all connections at which the lower limits apply: a quarter of Netty's direct memory limit.
-    private static final long TOTAL_UNSENT_THRESHOLD =
-            Math.max(MAX_UNSENT_BYTES, PlatformDependent.maxDirectMemory() / 4);
+    /// The total for all connections at which the lower limits apply.
+    private static final long TOTAL_UNSENT_THRESHOLD = ClientMemory.UNSENT_BYTES;
 
+    private final RefusalLog refusals;
     private final AtomicLong allUnsent;
     private final AtomicLong unsent = new AtomicLong();
     private final Queue<QueuedCall> waiting = new ArrayDeque<>();
@@ -43,7 +44,8 @@ final class ResponseBacklog {
     /// Creates the backlog of one connection.
     ///
     /// @param allUnsent the response bytes that grpc-java buffers for all connections
-    ResponseBacklog(AtomicLong allUnsent) {
+    ResponseBacklog(AtomicLong allUnsent, RefusalLog refusals) {
+        this.refusals = refusals;
         this.allUnsent = allUnsent;
     }
 
@@ -59,10 +61,14 @@ final class ResponseBacklog {
     }
 
     /// Returns whether the unsent bytes are far above the level at which calls are queued, and this connection
-    /// contributes to that.
+    /// contributes to that. The caller then refuses a call, which this counts.
     boolean isOverloaded() {
-        return unsent.get() >= UNSENT_ALLOWANCE_BYTES
-                && allUnsent.get() > TOTAL_UNSENT_THRESHOLD + TOTAL_UNSENT_THRESHOLD / 2;
+        if (unsent.get() < UNSENT_ALLOWANCE_BYTES
+                || allUnsent.get() <= TOTAL_UNSENT_THRESHOLD + TOTAL_UNSENT_THRESHOLD / 2) {
+            return false;
+        }
+        refusals.refused(allUnsent.get(), TOTAL_UNSENT_THRESHOLD);
+        return true;
     }
 
     /// Starts queued calls while there is capacity.
@@ -90,6 +96,7 @@ final class ResponseBacklog {
         long bytes = CALL_BYTES + call.bytes();
         long limit = allUnsent.get() < TOTAL_UNSENT_THRESHOLD ? MAX_QUEUED_BYTES : REDUCED_MAX_QUEUED_BYTES;
         if (!waiting.isEmpty() && waitingBytes + bytes > limit) {
+            refusals.refused(waitingBytes, limit);
             call.refuse();
             return;
         }

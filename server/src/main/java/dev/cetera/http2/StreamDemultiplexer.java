@@ -1,6 +1,7 @@
 package dev.cetera.http2;
 
 import dev.cetera.http.HttpPipeline;
+import dev.cetera.http2.RequestAdmission.Verdict;
 import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
@@ -139,7 +140,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             throws Http2Exception {
         if (direct == null) {
             direct = new DirectCalls(ctx, connection, lines.served(), attributes, http2StreamWriter);
-            admission = new RequestAdmission(ctx, connection, this, lines.memory());
+            admission = new RequestAdmission(ctx, connection, this, this::deliver, lines.memory());
             ConnectionLimit.asked(ctx.channel());
         }
         var existing = httpStreams.get(streamId);
@@ -211,9 +212,16 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
-        if (admission != null && !admission.admit(streamId, data, endOfStream)) {
-            return data.readableBytes() + padding;
-        }
+        var verdict = admission == null ? Verdict.ADMITTED : admission.admit(streamId, data, endOfStream);
+        return switch (verdict) {
+            case ADMITTED -> deliver(ctx, streamId, data, padding, endOfStream);
+            case HELD -> padding;
+            case REFUSED -> data.readableBytes() + padding;
+        };
+    }
+
+    private int deliver(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+            throws Http2Exception {
         if (endOfStream && direct != null && direct.serve(streamId, data)) {
             return data.readableBytes() + padding;
         }

@@ -7,6 +7,7 @@ import dev.cetera.http.Response;
 import dev.cetera.http.ops.VersionEndpoint;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
+import dev.cetera.memory.ClientMemory;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
@@ -269,6 +270,7 @@ public final class MuxListener implements AutoCloseable {
                 })
                 .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
                 .directExecutor()
+                .flowControlWindow(ClientMemory.WINDOW_BYTES) // RequestAdmission widens it for each large request
                 .maxConcurrentCallsPerConnection(address.options().maxStreams())
                 .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) OVERSIZE_FACTOR * maxMessageBytes))
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)

@@ -4,6 +4,7 @@ import dev.cetera.http2.ListenerContext;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.Connections;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.tls.HandshakeErrors;
@@ -99,6 +100,7 @@ final class TlsDetector extends ByteToMessageDecoder {
                     task.run();
                 }
             });
+            ConnectionLimit.secured(ctx.channel());
             var handler = tls.newHandler(
                     ctx.alloc(), protocols, whileOpen, context.times().firstBytesMillis());
             var verifier = new ClientCertVerifier(tls, context.endpoint(), ServerNames.requested(in), handlerFactory);

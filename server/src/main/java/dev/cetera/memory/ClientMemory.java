@@ -4,6 +4,7 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
+import io.netty.util.internal.PlatformDependent;
 import java.util.function.LongSupplier;
 
 /// The memory budgets that all calls on one kind of port share. Long-lived calls have their own budget, because they
@@ -12,7 +13,21 @@ import java.util.function.LongSupplier;
 /// @param requests for request messages, from their first byte until the response, and for short calls
 /// @param streams for calls that stay open as long as their client wants
 /// @param chunks for chunks of streamed responses that are oversized because of a single large key-value
-public record ClientMemory(MemoryBudget requests, MemoryBudget streams, MemoryBudget chunks) {
+/// @param waiting for what has arrived of the requests that wait for `requests`
+/// @param unsentRefusals counts the calls that are refused because of [#UNSENT_BYTES]
+public record ClientMemory(
+        MemoryBudget requests,
+        MemoryBudget streams,
+        MemoryBudget chunks,
+        MemoryBudget waiting,
+        RefusalLog unsentRefusals) {
+    /// The small responses that all connections may leave unread before their calls are delayed. They are in Netty's
+    /// direct memory, whose limit is the maximum heap by default, and which a container must hold beside the heap.
+    public static final long UNSENT_BYTES = Math.max(4 << 20, PlatformDependent.maxDirectMemory() / 8);
+
+    /// What a client may send of a request before it is admitted: the initial HTTP/2 window, or one read of a socket.
+    public static final int WINDOW_BYTES = 65_535;
+
     /// The estimated heap overhead of a short call, excluding its metadata and messages.
     public static final long CALL_BYTES = 2 << 10;
 
@@ -37,19 +52,44 @@ public record ClientMemory(MemoryBudget requests, MemoryBudget streams, MemoryBu
 
     private static ClientMemory of(Budget requests, Budget streams, Budget chunks) {
         var plan = HeapPlan.CURRENT;
-        return of(plan.newShare(requests), plan.newShare(streams), plan.newShare(chunks), System::nanoTime);
+        return of(
+                plan.newShare(requests),
+                plan.bytes(Budget.PENDING_PROPOSALS),
+                plan.newShare(streams),
+                plan.newShare(chunks),
+                plan.newShare(Budget.WAITING_REQUESTS),
+                System::nanoTime);
     }
 
-    /// Returns budgets of fixed sizes.
+    /// Returns budgets of fixed sizes. The one for waiting requests is as large as the one for requests.
     public static ClientMemory of(long requestBytes, long streamBytes, long chunkBytes, LongSupplier nanos) {
-        return of(HeapShare.fixed(requestBytes), HeapShare.fixed(streamBytes), HeapShare.fixed(chunkBytes), nanos);
+        return of(
+                HeapShare.fixed(requestBytes),
+                Long.MAX_VALUE,
+                HeapShare.fixed(streamBytes),
+                HeapShare.fixed(chunkBytes),
+                HeapShare.fixed(requestBytes),
+                nanos);
     }
 
-    private static ClientMemory of(HeapShare requests, HeapShare streams, HeapShare chunks, LongSupplier nanos) {
+    private static ClientMemory of(
+            HeapShare requests,
+            long payloadBytes,
+            HeapShare streams,
+            HeapShare chunks,
+            HeapShare waiting,
+            LongSupplier nanos) {
+        var refusedRequests = new RefusalLog("requests in progress", "send fewer at once", nanos);
         return new ClientMemory(
-                new MemoryBudget(requests, nanos, new RefusalLog("requests in progress", "send fewer at once", nanos)),
-                new MemoryBudget(streams, nanos, new RefusalLog("open streams", "open fewer", nanos)),
-                new MemoryBudget(chunks, nanos, new RefusalLog("unsent large values", "read fewer at once", nanos)));
+                new MemoryBudget(requests, payloadBytes, nanos, refusedRequests),
+                budget(streams, "open streams", "open fewer", nanos),
+                budget(chunks, "unsent large values", "read fewer at once", nanos),
+                budget(waiting, "requests that wait for memory", "send fewer at once", nanos),
+                new RefusalLog("unread responses", "find the clients that do not read", nanos));
+    }
+
+    private static MemoryBudget budget(HeapShare share, String subject, String remedy, LongSupplier nanos) {
+        return new MemoryBudget(share, Long.MAX_VALUE, nanos, new RefusalLog(subject, remedy, nanos));
     }
 
     /// Makes the budgets borrow from a pool.
@@ -57,5 +97,6 @@ public record ClientMemory(MemoryBudget requests, MemoryBudget streams, MemoryBu
         requests.join(pool);
         streams.join(pool);
         chunks.join(pool);
+        waiting.join(pool);
     }
 }

@@ -20,10 +20,15 @@ import java.util.function.LongSupplier;
 /// While less than a quarter is in use, one reservation may exceed the first two limits, so that a small heap can still
 /// receive the largest request. The fractions refer to the current size of the budget's [HeapShare].
 ///
+/// A reservation that does not fit is refused, or [waits][Reservation#await] in the budget's [WaitQueue].
+///
 /// Thread-safe. Each [Account] has its own lock, and no thread holds two of them.
 public final class MemoryBudget {
     /// The largest reservation that may use the last quarter.
     static final long SMALL_BYTES = 16 << 10;
+
+    /// The largest reservation that does not count toward [#payloadLimitBytes]. It is mostly a call's overhead.
+    static final long OVERHEAD_BYTES = 4 << 10;
 
     static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -35,10 +40,18 @@ public final class MemoryBudget {
     private final RefusalLog refusals;
     private final AtomicLong used = new AtomicLong();
     private final AtomicLong nextSearchNanos;
+    private final WaitQueue queue = new WaitQueue(this);
+
+    /// The limit on the admitted reservations above [#OVERHEAD_BYTES]. It makes requests wait here that a smaller
+    /// queue behind the budget would refuse.
+    private final long payloadLimitBytes;
+
+    private final AtomicLong payload = new AtomicLong();
     private final Set<Account> accounts = ConcurrentHashMap.newKeySet();
 
-    public MemoryBudget(HeapShare share, LongSupplier nanos, RefusalLog refusals) {
+    MemoryBudget(HeapShare share, long payloadLimitBytes, LongSupplier nanos, RefusalLog refusals) {
         this.share = share;
+        this.payloadLimitBytes = payloadLimitBytes;
         this.nanos = nanos;
         this.refusals = refusals;
         this.nextSearchNanos = new AtomicLong(nanos.getAsLong());
@@ -68,6 +81,11 @@ public final class MemoryBudget {
         return Math.min(announcedBytes, share.limitBytes() / 4);
     }
 
+    /// Returns `bytes`, or the most that one reservation can have now.
+    public long capped(long bytes) {
+        return bytes <= share.guaranteedBytes() ? bytes : Math.min(bytes, share.limitBytes());
+    }
+
     /// Opens the account of one connection.
     public Account open() {
         var account = new Account();
@@ -77,6 +95,53 @@ public final class MemoryBudget {
 
     long now() {
         return nanos.getAsLong();
+    }
+
+    WaitQueue queue() {
+        return queue;
+    }
+
+    /// Returns whether a reservation of this size waits for other connections than its own, and will fit when they
+    /// have released enough.
+    boolean waitsForAll(long size) {
+        long limit = share.limitBytes();
+        return size <= limit
+                && !(fits(size, 0, used.get() + size, limit, true) && fitsPayload(size, payload.get() + size));
+    }
+
+    /// @param admission whether to leave part of the limits to the growth of reservations that are already admitted
+    private static boolean fits(long reservation, long account, long total, long limitBytes, boolean admission) {
+        long quarter = limitBytes / 4;
+        if (total > limitBytes) {
+            return false;
+        }
+        if (total - reservation < quarter) {
+            return true;
+        }
+        if (reservation <= SMALL_BYTES) {
+            return account <= 2 * quarter;
+        }
+        long spare = admission ? quarter / 4 : 0;
+        return account <= 2 * quarter - spare && total <= 3 * quarter - spare;
+    }
+
+    private boolean fitsPayload(long size, long total) {
+        return size <= OVERHEAD_BYTES
+                || total == size
+                || total <= payloadLimitBytes / 8 * (size <= SMALL_BYTES ? 7 : 6);
+    }
+
+    /// Raises the payload of a reservation that is being admitted. Returns false if it does not fit.
+    boolean addPayload(long from, long size) {
+        if (fitsPayload(size, payload.addAndGet(size - from))) {
+            return true;
+        }
+        removePayload(size - from);
+        return false;
+    }
+
+    void removePayload(long bytes) {
+        payload.addAndGet(-bytes);
     }
 
     void refused() {
@@ -109,32 +174,21 @@ public final class MemoryBudget {
         }
 
         /// Changes the size of a reservation, and returns false if the new size does not fit.
-        synchronized boolean resize(long from, long to) {
+        synchronized boolean resize(long from, long to, boolean admission) {
             long change = to - from;
             long total = used.addAndGet(change);
-            if (change > 0 && !fits(to, bytes + change, total)) {
+            // The first check usually succeeds, and does not read the pool.
+            if (change > 0
+                    && !fits(to, bytes + change, total, share.guaranteedBytes(), admission)
+                    && !fits(to, bytes + change, total, share.limitBytes(), admission)) {
                 used.addAndGet(-change);
                 return false;
             }
             bytes += change;
+            if (change < 0) {
+                queue.wake();
+            }
             return true;
-        }
-
-        private boolean fits(long reservation, long account, long total) {
-            // The first check usually succeeds, and does not read the pool.
-            return fits(reservation, account, total, share.guaranteedBytes())
-                    || fits(reservation, account, total, share.limitBytes());
-        }
-
-        private static boolean fits(long reservation, long account, long total, long limitBytes) {
-            long quarter = limitBytes / 4;
-            if (total > limitBytes) {
-                return false;
-            }
-            if (total - reservation < quarter) {
-                return true;
-            }
-            return account <= 2 * quarter && (reservation <= SMALL_BYTES || total <= 3 * quarter);
         }
 
         synchronized void track(Reservation reservation) {

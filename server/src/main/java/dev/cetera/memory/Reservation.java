@@ -1,5 +1,7 @@
 package dev.cetera.memory;
 
+import java.util.concurrent.ScheduledExecutorService;
+
 /// The part of a [MemoryBudget] that one call holds.
 ///
 /// The transport owns a reservation while the request arrives or is queued, and it can be evicted during that time. A
@@ -18,11 +20,21 @@ public final class Reservation {
         RELEASED
     }
 
+    /// Receives the end of a wait.
+    public interface WaitListener {
+        /// @param admitted false if the reservation was released meanwhile, or the budget has given up
+        void done(boolean admitted);
+    }
+
     private final MemoryBudget budget;
     private final MemoryBudget.Account account;
     private final Runnable onEviction;
     private State state = State.EVICTABLE;
     private long bytes;
+
+    /// The part of `bytes` that the budget counts as payload.
+    private long payloadBytes;
+
     private long progressNanos;
     private long bytesSinceProgress;
 
@@ -35,27 +47,56 @@ public final class Reservation {
     /// Grows the reservation to at least `size` bytes, evicting stalled ones if necessary. Returns false if the call
     /// must be refused.
     public boolean growTo(long size) {
-        if (tryGrowTo(size)) {
+        if (tryGrowTo(size, false)) {
             return true;
         }
         if (isReleased()) {
             return false;
         }
         budget.evictStalled();
-        if (tryGrowTo(size)) {
+        if (tryGrowTo(size, false)) {
             return true;
         }
         budget.refused();
         return false;
     }
 
-    private boolean isReleased() {
+    /// Grows the reservation to at least `size` bytes if it is its turn. Returns false if the caller must [#await] it.
+    public boolean admit(long size) {
+        return (size <= MemoryBudget.SMALL_BYTES || budget.queue().isEmpty()) && tryAdmit(size);
+    }
+
+    /// Grows the reservation to `size` bytes when it is its turn. Releasing the reservation ends the wait.
+    ///
+    /// @param listener called once, on `loop`
+    public void await(long size, ScheduledExecutorService loop, WaitListener listener) {
+        budget.queue().add(this, size, loop, listener);
+    }
+
+    boolean tryAdmit(long size) {
+        synchronized (account) {
+            if (size <= MemoryBudget.OVERHEAD_BYTES || size <= bytes) {
+                return tryGrowTo(size, true);
+            }
+            if (!budget.addPayload(payloadBytes, size)) {
+                return false;
+            }
+            if (!tryGrowTo(size, true)) {
+                budget.removePayload(size - payloadBytes);
+                return false;
+            }
+            payloadBytes = size;
+            return true;
+        }
+    }
+
+    boolean isReleased() {
         synchronized (account) {
             return state == State.RELEASED;
         }
     }
 
-    private boolean tryGrowTo(long size) {
+    private boolean tryGrowTo(long size, boolean admission) {
         synchronized (account) {
             if (state == State.RELEASED) {
                 return false;
@@ -63,7 +104,7 @@ public final class Reservation {
             if (size <= bytes) {
                 return true;
             }
-            if (!account.resize(bytes, size)) {
+            if (!account.resize(bytes, size, admission)) {
                 return false;
             }
             if (bytes == 0 && state == State.EVICTABLE) {
@@ -89,7 +130,11 @@ public final class Reservation {
     }
 
     private void shrink(long size) {
-        boolean _ = account.resize(bytes, size);
+        if (payloadBytes > size) {
+            budget.removePayload(payloadBytes - size);
+            payloadBytes = size;
+        }
+        boolean _ = account.resize(bytes, size, false);
         bytes = size;
     }
 
@@ -111,6 +156,19 @@ public final class Reservation {
     /// Protects the reservation from eviction; the transport still owns it. Returns false if it is already released.
     public boolean pin() {
         return advanceTo(State.PINNED);
+    }
+
+    /// Makes a pinned reservation evictable again, from now on.
+    public void unpin() {
+        synchronized (account) {
+            if (state == State.PINNED) {
+                state = State.EVICTABLE;
+                progress();
+                if (bytes > 0) {
+                    account.track(this);
+                }
+            }
+        }
     }
 
     /// Transfers the reservation to the caller, which must [#release] it. Returns false if it is already released.

@@ -1,8 +1,8 @@
-/// Accounts for the memory that clients make a member hold, so that overload ends in refused requests instead of an
-/// `OutOfMemoryError`.
+/// Accounts for the memory that clients make a member hold, so that overload delays or refuses requests instead of
+/// ending in an `OutOfMemoryError`.
 ///
-/// Start at [MemoryBudget]: each connection has an account with it, and each call a [Reservation]. [ClientMemory] holds
-/// the budgets of a port, and [RefusalLog] counts and logs what any limit refuses.
+/// Start at [MemoryBudget]: each connection has an account with it, and each call a [Reservation], which may wait in a
+/// [WaitQueue]. [ClientMemory] holds the budgets of a port, and [RefusalLog] counts and logs what any limit refuses.
 @NullMarked
 package dev.cetera.memory;
 

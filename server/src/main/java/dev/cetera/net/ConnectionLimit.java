@@ -48,7 +48,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final long FILES_PER_LOOP = 3;
 
     /// The estimated heap usage of an idle connection. Its calls count against other budgets.
-    private static final long CONNECTION_BYTES = 12 << 10;
+    private static final long CONNECTION_BYTES = 9 << 10;
+
+    /// What TLS adds to that.
+    private static final long TLS_BYTES = 7 << 10;
 
     /// The time that a connection has to send its first request before it can be evicted.
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -77,6 +80,12 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         /// Changed under the lock; the pool reads it without.
         private final AtomicLong open = new AtomicLong();
 
+        /// What the connections use for TLS.
+        private final AtomicLong tlsBytes = new AtomicLong();
+
+        /// How often a listening channel has stopped accepting.
+        private final AtomicLong pauses = new AtomicLong();
+
         /// The paused listening channels, each with the count below which it resumes accepting.
         @GuardedBy("this")
         private final Map<Channel, LongSupplier> paused = new HashMap<>();
@@ -98,6 +107,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
                     return true;
                 }
                 if (paused.put(listening, most) == null) {
+                    pauses.incrementAndGet();
                     listening.config().setAutoRead(false);
                 }
                 if (!evicting.add(listening)) {
@@ -175,12 +185,16 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Creates a limit of at most `most` connections, of which each takes `connectionBytes` of a share.
     ConnectionLimit(long most, HeapShare share, long connectionBytes) {
+        this(most, share, connectionBytes, new Count());
+    }
+
+    private ConnectionLimit(long most, HeapShare share, long connectionBytes, Count count) {
         this(
-                () -> Math.min(most, share.limitBytes() / connectionBytes),
+                () -> Math.min(most, (share.limitBytes() - count.tlsBytes.get()) / connectionBytes),
                 Math.min(most, share.maxBytes() / connectionBytes),
                 share,
                 connectionBytes,
-                new Count());
+                count);
     }
 
     /// Returns the limit that the process's open-file limit and heap size allow.
@@ -201,7 +215,22 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Makes the connections borrow from a pool.
     void join(HeapPool pool) {
-        pool.add(share, () -> count.open.get() * connectionBytes);
+        pool.add(share, this::usedBytes);
+    }
+
+    /// Returns the estimated heap usage of all connections.
+    public long usedBytes() {
+        return count.open.get() * connectionBytes + count.tlsBytes.get();
+    }
+
+    /// Returns the most heap that connections may use.
+    public long limitBytes() {
+        return share.maxBytes();
+    }
+
+    /// Returns how often new connections have had to wait.
+    public long pauses() {
+        return count.pauses.get();
     }
 
     /// Returns the number of descriptors that are unavailable to client connections. There is one event loop per
@@ -231,6 +260,15 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
                     + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
         }
         var _ = connection.closeFuture().addListener(_ -> count.leave(connection));
+    }
+
+    /// Counts the memory for TLS until the connection closes.
+    public static void secured(Channel connection) {
+        var counted = connection.attr(COUNTED).get();
+        if (counted != null) {
+            counted.tlsBytes.addAndGet(TLS_BYTES);
+            var _ = connection.closeFuture().addListener(_ -> counted.tlsBytes.addAndGet(-TLS_BYTES));
+        }
     }
 
     /// Records that a connection has sent a complete request, which exempts it from eviction.

@@ -19,11 +19,18 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RequestAdmissionTest {
     private static final int MIB = 1 << 20;
@@ -79,9 +86,61 @@ class RequestAdmissionTest {
         Await.await("the budget is unused", PATIENCE, () -> budget.usedBytes() == 0);
     }
 
+    /// Returns the increments of a stream's window until a ping is answered.
+    private List<Integer> windowUpdates(int stream) throws Exception {
+        return client.untilPinged().stream()
+                .filter(frame -> frame.type() == Http2FrameTypes.WINDOW_UPDATE && frame.stream() == stream)
+                .map(frame -> ByteBuffer.wrap(frame.payload()).getInt())
+                .toList();
+    }
+
     @Test
-    void aLargeRequestIsRefusedAtItsFirstFrameAndTheConnectionGoesOn() throws Exception {
+    void aLargeRequestGetsItsWindowWhenItHasMemory() throws Exception {
         var release = Budgets.leave(requests, MIB / 2);
+        sendStartOfLargePut(1);
+        client.call(3, FrameClient.calling("KV/Put"), put(10));
+        assertThat(client.untilEnded(1)).allMatch(frame -> frame.stream() == 3);
+        assertThat(windowUpdates(1)).isEmpty();
+
+        release.run();
+        awaitEmpty(server.memory().waiting());
+        assertThat(windowUpdates(1)).singleElement().matches(bytes -> bytes >= 1_000_000);
+        assertThat(requests.refusals()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 1_000_000})
+    void requestsWaitForTheirTurn(int valueBytes) throws Exception {
+        var release = Budgets.leave(requests, 0);
+        var kv = KVGrpc.newFutureStub(server.channel());
+        var puts = Stream.generate(() -> kv.put(put(valueBytes))).limit(40).toList();
+        Await.await("all wait", PATIENCE, () -> server.memory().waiting().usedBytes() > 40 * 3000);
+        assertThat(puts).noneMatch(Future::isDone);
+
+        release.run();
+        for (var put : puts) {
+            var _ = put.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        }
+        awaitEmpty(requests);
+        awaitEmpty(server.memory().waiting());
+    }
+
+    @Test
+    void aRequestWaitsUntilItsDeadlineAndThenCountsAsRefused() throws Exception {
+        var release = Budgets.leave(requests, 0);
+        client.call(1, FrameClient.calling("KV/Put").add("grpc-timeout", "500m"), put(10));
+
+        assertThat(client.answer(1).getLast().type()).isEqualTo(Http2FrameTypes.RST_STREAM);
+        Await.await("the refusal is counted", PATIENCE, () -> requests.refusals() == 1);
+        release.run();
+        awaitEmpty(server.memory().waiting());
+        assertThat(requests.usedBytes()).isZero();
+    }
+
+    @Test
+    void aRequestThatCannotEvenWaitIsRefusedAtItsFirstFrameAndTheConnectionGoesOn() throws Exception {
+        var release = Budgets.leave(requests, MIB / 2);
+        var _ = Budgets.leave(server.memory().waiting(), 0);
         sendStartOfLargePut(1);
         expectRefusal(1);
 
@@ -96,11 +155,11 @@ class RequestAdmissionTest {
 
     @Test
     void aHalfSentRequestGivesWayToAnotherClient() throws Exception {
-        var release = Budgets.leave(requests, requests.limitBytes() / 4 + 3 * MIB / 2);
+        var release = Budgets.leave(requests, requests.limitBytes() / 16 * 5 + 3 * MIB / 2);
         sendStartOfLargePut(1);
         var _ = client.untilPinged();
 
-        Await.await("a put succeeds", PATIENCE, () -> send(put(1_000_000), "identity") == Status.Code.OK);
+        assertThat(send(put(1_000_000), "identity")).isEqualTo(Status.Code.OK);
         expectRefusal(1);
         release.run();
         awaitEmpty(requests);
@@ -162,6 +221,7 @@ class RequestAdmissionTest {
     @Test
     void leasesAreRenewedWhileRequestsAreRefused() throws Exception {
         var _ = Budgets.leave(requests, 0);
+        var _ = Budgets.leave(server.memory().waiting(), 0);
         client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
         var renewal =
                 FrameClient.data(LeaseKeepAliveRequest.newBuilder().setID(7).build());

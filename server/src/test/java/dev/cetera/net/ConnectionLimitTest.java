@@ -144,6 +144,22 @@ class ConnectionLimitTest {
     }
 
     @Test
+    void aTlsConnectionCountsMoreUntilItCloses() {
+        var small = new ConnectionLimit(100, HeapShare.fixed(3 << 12), 1 << 12);
+        var secure = new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false);
+        small.enter(secure);
+        ConnectionLimit.secured(secure);
+        small.enter(new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false));
+        assertThat(listening.config().isAutoRead()).isFalse();
+        assertThat(small.pauses()).isOne();
+
+        var _ = secure.close();
+        pass(ConnectionLimit.GRACE_NANOS / 2);
+        assertThat(small.usedBytes()).isEqualTo(1 << 12);
+        assertThat(listening.config().isAutoRead()).isTrue();
+    }
+
+    @Test
     void acceptingResumesWhenThePoolHasMemoryAgain() {
         var pool = new HeapPool(10);
         var borrowed = new AtomicLong(10);

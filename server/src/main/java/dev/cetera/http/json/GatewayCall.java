@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.Reservation;
 import dev.cetera.net.TlsState;
 import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.InProcessChannel;
@@ -70,8 +71,9 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     /// Admits the call and starts its timers.
     ///
     /// @param contentLength the declared length of the body; 0 if unknown
-    void begin(HttpHeaders headers, long contentLength) {
-        if (!memory.open(headers, contentLength)) {
+    /// @param resume runs when the call no longer [waits][#isWaiting]; null if the caller cannot hold back the body
+    void begin(HttpHeaders headers, long contentLength, @Nullable Runnable resume) {
+        if (!memory.open(headers, contentLength, ctx.executor(), resume == null ? null : waited(resume))) {
             refuseForMemory();
             return;
         }
@@ -98,6 +100,20 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
                             callContext.patienceMillis(),
                             TimeUnit.MILLISECONDS);
         }
+    }
+
+    private Reservation.WaitListener waited(Runnable resume) {
+        return admitted -> {
+            if (!admitted && !inputClosed) {
+                refuseForMemory();
+            }
+            resume.run();
+        };
+    }
+
+    /// Returns whether the call waits for memory, and must not be given content yet.
+    boolean isWaiting() {
+        return memory.isWaiting();
     }
 
     /// Returns whether the call still accepts request content.

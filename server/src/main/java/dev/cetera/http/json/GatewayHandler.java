@@ -10,6 +10,8 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -30,6 +32,9 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private @Nullable HttpResponseSink responseSink;
     private boolean forwarding;
 
+    /// What had already been read when the current call began to wait for memory; null unless it waits.
+    private @Nullable List<Object> held;
+
     /// The number of body bytes of the current request that have been discarded.
     private long discardedBytes;
 
@@ -40,6 +45,11 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (held != null) {
+            held.add(message);
+            ctx.channel().config().setAutoRead(false);
+            return;
+        }
         if (message instanceof HttpRequest request) {
             forwarding = !begin(ctx, request);
         }
@@ -79,12 +89,25 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         } else {
             var newCall = new GatewayCall<>(ctx, callContext, route, newSink);
             gatewayCall = newCall;
-            newCall.begin(request.headers(), HttpUtil.getContentLength(request, 0L));
+            newCall.begin(request.headers(), HttpUtil.getContentLength(request, 0L), () -> resume(ctx));
+            if (newCall.isWaiting()) {
+                held = new ArrayList<>();
+                ctx.channel().config().setAutoRead(false);
+            }
             if (newCall.wantsMore() && HttpUtil.is100ContinueExpected(request)) {
                 newSink.goOn();
             }
         }
         return true;
+    }
+
+    private void resume(ChannelHandlerContext ctx) {
+        var messages = held;
+        if (messages != null) {
+            held = null;
+            messages.forEach(message -> channelRead(ctx, message));
+            ctx.channel().config().setAutoRead(true);
+        }
     }
 
     /// Before 3.6 a routing error is plain text with an HTTP status; from then on it is a gRPC status in JSON.
@@ -180,6 +203,10 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void abort() {
+        if (held != null) {
+            held.forEach(ReferenceCountUtil::release);
+            held = null;
+        }
         var current = gatewayCall;
         gatewayCall = null;
         if (current != null) {

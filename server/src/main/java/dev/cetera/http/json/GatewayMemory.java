@@ -8,6 +8,8 @@ import dev.cetera.rpc.CallKind;
 import dev.cetera.rpc.CallMemory;
 import io.grpc.CallOptions;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
 
 /// The reservations of one gateway call, which come from the same budgets as those of gRPC calls. Confined to the event
 /// loop.
@@ -18,6 +20,7 @@ final class GatewayMemory {
 
     private final CallKind kind;
     private final MemoryBudget budget;
+    private final MemoryBudget waiting;
     private final MemoryBudget.Account requests;
     private final MemoryBudget.Account streams;
 
@@ -29,12 +32,16 @@ final class GatewayMemory {
 
     private long baseBytes;
 
+    /// Covers a short call and one read of its socket while it waits for its turn; otherwise null.
+    private @Nullable Reservation waitingReservation;
+
     /// Opens the reservations of a call.
     ///
     /// @param onEviction see [MemoryBudget.Account#reserve]
     GatewayMemory(ClientMemory memory, Route<?> route, Runnable onEviction) {
         kind = CallKind.of(route.method().getFullMethodName());
         budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
+        waiting = memory.waiting();
         requests = memory.requests().open();
         streams = memory.streams().open();
         callReservation = (kind == CallKind.SHORT ? requests : streams).reserve(onEviction);
@@ -42,7 +49,13 @@ final class GatewayMemory {
     }
 
     /// Accounts for the call and for a body of the announced length. Returns false if the call must be refused.
-    boolean open(HttpHeaders headers, long contentLength) {
+    ///
+    /// @param listener called on `loop` if the call [waits][#isWaiting]; null if the caller cannot wait
+    boolean open(
+            HttpHeaders headers,
+            long contentLength,
+            ScheduledExecutorService loop,
+            Reservation.@Nullable WaitListener listener) {
         baseBytes = kind == CallKind.SHORT ? ClientMemory.CALL_BYTES : ClientMemory.STREAM_BYTES;
         for (var header : headers) {
             baseBytes += ClientMemory.HEADER_BYTES
@@ -54,7 +67,32 @@ final class GatewayMemory {
         }
         // The buffer grows by doubling.
         long buffer = 2 * Long.highestOneBit(Math.min(contentLength, Integer.MAX_VALUE));
-        return callReservation.growTo(baseBytes + budget.advance(HeapSize.ofArray(buffer)));
+        long needed = baseBytes + budget.advance(HeapSize.ofArray(buffer));
+        if (kind != CallKind.SHORT || listener == null) {
+            return callReservation.growTo(needed);
+        }
+        if (callReservation.admit(needed)) {
+            return true;
+        }
+        Reservation held;
+        try (var account = waiting.open()) {
+            held = account.reserve(() -> {});
+        }
+        if (!held.pin() || !held.growTo(baseBytes + Math.min(buffer, ClientMemory.WINDOW_BYTES))) {
+            return false;
+        }
+        waitingReservation = held;
+        callReservation.await(needed, loop, admitted -> {
+            waitingReservation = null;
+            held.release();
+            listener.done(admitted);
+        });
+        return true;
+    }
+
+    /// Returns whether the call waits for its turn, so that its body must not be read yet.
+    boolean isWaiting() {
+        return waitingReservation != null;
     }
 
     void received(int bytes) {

@@ -88,7 +88,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
                 .handshake(ctx.channel(), head, responseHeaders, ctx.newPromise());
         var newCall = new GatewayCall<>(ctx, callContext, route, new WebSocketResponseSink(ctx));
         gatewayCall = newCall;
-        newCall.begin(headers(), 0);
+        newCall.begin(headers(), 0, null);
     }
 
     private String protocol() {

@@ -551,6 +551,14 @@ public final class Engine implements RaftReceiver {
         return proposer.growth().refusals();
     }
 
+    public long proposalRefusals() {
+        return proposer.backlogRefusals();
+    }
+
+    public long proposalBytes() {
+        return proposer.requests().bytes();
+    }
+
     public int proposalsWaiting() {
         return proposer.requests().size() + proposer.v2Requests().size();
     }

@@ -26,7 +26,7 @@ public final class PendingProposals<T> {
 
     /// The maximum total size of waiting proposals, which matters when there is no leader. A single proposal of any
     /// size is admitted when no other is waiting.
-    static final long MAX_WAITING_BYTES = HeapPlan.CURRENT.bytes(Budget.PENDING_PROPOSALS);
+    public static final long MAX_WAITING_BYTES = HeapPlan.CURRENT.bytes(Budget.PENDING_PROPOSALS);
 
     /// A waiting client, with its start time and deadline.
     ///

@@ -12,6 +12,7 @@ import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthInfo;
 import dev.cetera.cluster.Members;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.memory.RefusalLog;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
@@ -22,6 +23,7 @@ import dev.cetera.v2.V2Outcome;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
+import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -44,6 +46,7 @@ public final class Proposer {
     private final BooleanSupplier isBehind;
     private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
+    private final RefusalLog backlogRefusals;
     private final SyncHistory syncs = new SyncHistory();
     private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
     private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>(requests);
@@ -74,6 +77,13 @@ public final class Proposer {
         this.throttled = proposal -> raft.accept(new RaftLoop.Input.Write(proposal));
         this.isBehind = isBehind;
         this.growth = new GrowthAdmission(machine, time);
+        this.backlogRefusals = new RefusalLog(
+                "writes that wait for a quorum or the disk", "check both, or write less at once", time::nanos);
+    }
+
+    /// Returns the number of writes that were refused because too many others were waiting.
+    public long backlogRefusals() {
+        return backlogRefusals.count();
     }
 
     public GrowthAdmission growth() {
@@ -146,7 +156,7 @@ public final class Proposer {
         }
         // Alarms are exempt, because they stop the writes that keep a member behind.
         if (!complete.hasAlarm() && isBehind.getAsBoolean()) {
-            callback.refused(Refusal.TOO_MANY_REQUESTS);
+            refuse(callback, Refusal.TOO_MANY_REQUESTS);
             return;
         }
         if (complete.getSerializedSize() > Math.min(config.maxRequestBytes(), Wal.MAX_ENTRY_BYTES)) {
@@ -191,7 +201,7 @@ public final class Proposer {
                 newWaiter(stages == null ? callback : new TimedProposal<>(callback, stages, time, syncs), data.length);
         var refusal = pending.register(id, waiter);
         if (refusal != null) {
-            callback.refused(refusal);
+            refuse(callback, refusal);
             return;
         }
         route.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiter.deadlineNanos()));
@@ -211,7 +221,7 @@ public final class Proposer {
         } else if (complete.getSerializedSize() > Wal.MAX_ENTRY_BYTES) {
             callback.refused(Refusal.REQUEST_TOO_LARGE);
         } else if (isBehind.getAsBoolean()) {
-            callback.refused(Refusal.TOO_MANY_REQUESTS);
+            refuse(callback, Refusal.TOO_MANY_REQUESTS);
         } else {
             long growthBytes = machine.memory().growth(complete);
             var noMemory = growth.reserve(growthBytes);
@@ -265,9 +275,20 @@ public final class Proposer {
 
     /// Fails a request that raft did not accept and that will never be applied.
     public void refuse(long requestId, Refusal why) {
-        requests.refuse(requestId, why);
-        v2Requests.refuse(requestId, why);
+        for (var pending : List.of(requests, v2Requests)) {
+            var callback = pending.take(requestId);
+            if (callback != null) {
+                refuse(callback, why);
+            }
+        }
         changes.refuse(requestId, why);
+    }
+
+    private void refuse(Callback<?> callback, Refusal why) {
+        if (why == Refusal.TOO_MANY_REQUESTS) {
+            backlogRefusals.refused(requests.bytes(), PendingProposals.MAX_WAITING_BYTES);
+        }
+        callback.refused(why);
     }
 
     /// Fails the requests whose deadline has passed.

@@ -207,6 +207,16 @@ public final class MemberRuntime implements AutoCloseable {
         return engine.growthRefusals();
     }
 
+    /// Returns the size of the local clients' writes that are not yet applied.
+    public long proposalBytes() {
+        return engine.proposalBytes();
+    }
+
+    /// Returns the number of writes that were refused because too many others were waiting.
+    public long proposalRefusals() {
+        return engine.proposalRefusals();
+    }
+
     /// Returns the metrics that are polled instead of reported through events.
     public Stats figures() {
         var status = engine.status();

@@ -1,0 +1,103 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Many clients at once move more data than the budgets of a small heap hold. Each waits for its turn.
+@Tag("interop")
+class ConcurrentLargeValuesInteropTest {
+    private static final int CLIENTS = 100;
+    private static final ByteString KEY = ByteString.copyFromUtf8("a");
+    private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Member member;
+
+    @BeforeEach
+    void start() throws IOException {
+        member = evidence.closing(Cluster.of(evidence.directory(), 1))
+                .start(List.of(Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))))
+                .member(0);
+    }
+
+    private static void atOnce(IntFunction<Callable<Object>> client) throws Exception {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var result : threads.invokeAll(
+                    IntStream.range(0, CLIENTS).mapToObj(client).toList())) {
+                var _ = result.get();
+            }
+        }
+    }
+
+    private void assertNoRefusals() throws Exception {
+        assertThat(member.get("/metrics").body().lines())
+                .filteredOn(line -> line.startsWith("cetera_memory_budget_refusals_total"))
+                .isNotEmpty()
+                .allMatch(line -> line.endsWith(" 0"));
+    }
+
+    @Test
+    void grpcClientsAreAllServed() throws Exception {
+        var connections = Stream.generate(() -> evidence.closing(new RawConnection(member)))
+                .limit(CLIENTS)
+                .toList();
+        var put = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();
+        var range = RangeRequest.newBuilder()
+                .setKey(KEY)
+                .setRangeEnd(RawConnection.FIRST_KEY)
+                .build();
+
+        atOnce(i -> () -> connections.get(i).kv(Cluster.PATIENCE).put(put));
+        atOnce(_ -> () -> connections.getFirst().kv(Cluster.PATIENCE).put(put));
+        atOnce(i -> () -> assertThat(
+                        connections.get(i).kv(Cluster.PATIENCE).range(range).getKvsList())
+                .allMatch(kv -> kv.getValue().equals(VALUE))
+                .hasSize(1));
+
+        assertNoRefusals();
+    }
+
+    @Test
+    void gatewayClientsAreAllServed() throws Exception {
+        String json = "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";
+        var put = HttpRequest.newBuilder(URI.create(member.endpoint() + "/v3beta/kv/put"))
+                .timeout(Cluster.PATIENCE)
+                .POST(HttpRequest.BodyPublishers.ofByteArray(json.getBytes(StandardCharsets.US_ASCII)))
+                .build();
+        try (var http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            atOnce(_ -> () -> assertThat(
+                            http.send(put, HttpResponse.BodyHandlers.ofString()).body())
+                    .contains("\"revision\""));
+        }
+        assertNoRefusals();
+    }
+}

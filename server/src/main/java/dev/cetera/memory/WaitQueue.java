@@ -1,0 +1,131 @@
+package dev.cetera.memory;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// The reservations that wait for a [MemoryBudget]. They are admitted in the order of their arrival, except that small
+/// ones may pass large ones, and that one which waits for its own connection holds up no other. The callers bound
+/// their number.
+///
+/// The queue is served when the budget's usage falls. It is also polled, because the pool does not report what other
+/// budgets return. While it does not move, it evicts stalled reservations, and in the end refuses its waiters.
+///
+/// Thread-safe. Its lock is taken before that of an account, never after.
+final class WaitQueue {
+    /// The time without an admission after which all waiters are refused.
+    static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long POLL_MILLIS = 100;
+
+    private record Waiter(
+            Reservation reservation, long bytes, ScheduledExecutorService loop, Reservation.WaitListener listener) {}
+
+    private final MemoryBudget budget;
+    private final AtomicBoolean woken = new AtomicBoolean();
+
+    @GuardedBy("this")
+    private Queue<Waiter> waiters = new ArrayDeque<>();
+
+    @GuardedBy("this")
+    private long progressNanos;
+
+    @GuardedBy("this")
+    private boolean polling;
+
+    /// The event loop that serves the queue; null while the queue is empty.
+    private volatile @Nullable ScheduledExecutorService server;
+
+    WaitQueue(MemoryBudget budget) {
+        this.budget = budget;
+    }
+
+    boolean isEmpty() {
+        return server == null;
+    }
+
+    synchronized void add(
+            Reservation reservation, long bytes, ScheduledExecutorService loop, Reservation.WaitListener listener) {
+        if (waiters.isEmpty()) {
+            progressNanos = budget.now();
+            server = loop;
+        }
+        waiters.add(new Waiter(reservation, bytes, loop, listener));
+        if (!polling) {
+            polling = true;
+            var _ = loop.schedule(this::poll, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        }
+        wake();
+    }
+
+    /// Has the queue served soon. Takes no lock, so an account may call it.
+    void wake() {
+        var loop = server;
+        if (loop != null && woken.compareAndSet(false, true)) {
+            execute(loop, this::serve);
+        }
+    }
+
+    private static void execute(ScheduledExecutorService loop, Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException _) {
+            // The event loops are stopping, and have closed their connections.
+        }
+    }
+
+    private synchronized void serve() {
+        woken.set(false);
+        var remaining = new ArrayDeque<Waiter>();
+        long blockedFrom = Long.MAX_VALUE;
+        for (var waiter : waiters) {
+            if (waiter.reservation().isReleased()) {
+                finish(waiter, false);
+            } else if (waiter.bytes() >= blockedFrom) {
+                remaining.add(waiter);
+            } else if (waiter.reservation().tryAdmit(waiter.bytes())) {
+                progressNanos = budget.now();
+                finish(waiter, true);
+            } else {
+                remaining.add(waiter);
+                if (budget.waitsForAll(waiter.bytes())) {
+                    blockedFrom = Math.min(waiter.bytes(), MemoryBudget.SMALL_BYTES + 1);
+                }
+            }
+        }
+        waiters = remaining;
+        if (remaining.isEmpty()) {
+            server = null;
+        }
+    }
+
+    /// A waiter whose client has given up counts as refused too.
+    private void finish(Waiter waiter, boolean admitted) {
+        if (!admitted) {
+            budget.refused();
+        }
+        execute(waiter.loop(), () -> waiter.listener().done(admitted));
+    }
+
+    private synchronized void poll() {
+        serve();
+        long stuckNanos = waiters.isEmpty() ? 0 : budget.now() - progressNanos;
+        if (stuckNanos >= GIVE_UP_NANOS) {
+            waiters.forEach(waiter -> finish(waiter, false));
+            waiters.clear();
+            server = null;
+        } else if (stuckNanos >= MemoryBudget.STALL_NANOS) {
+            budget.evictStalled();
+        }
+        var loop = server;
+        polling = loop != null;
+        if (loop != null) {
+            var _ = loop.schedule(this::poll, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+}
