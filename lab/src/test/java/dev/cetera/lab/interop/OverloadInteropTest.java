@@ -232,11 +232,11 @@ class OverloadInteropTest {
                 .lease(Cluster.PATIENCE)
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
         assertThat(kv.range(last).getCount()).isZero();
+        var _ = cluster.awaitSame();
         var compaction = CompactionRequest.newBuilder()
                 .setRevision(revoked.getHeader().getRevision())
                 .build();
         assertThat(writer.kv(Cluster.PATIENCE).compact(compaction).hasHeader()).isTrue();
-        var _ = cluster.awaitSame();
         assertThat(cluster.running()).hasSize(3);
     }
 }

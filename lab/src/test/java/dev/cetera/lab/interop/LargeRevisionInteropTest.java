@@ -1,0 +1,127 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.HashRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Revisions that do not fit in a member's heap, beside etcd.
+@Tag("interop")
+class LargeRevisionInteropTest {
+    /// Their changes would take about 140 MB of heap.
+    private static final int KEYS = Integer.getInteger("cetera.keys", 120_000);
+
+    private static final String PADDING = "k".repeat(200);
+    private static final int TXN_OPS = 2_000;
+    private static final long LEASE = 7;
+
+    private final Program etcd = Program.etcd("3.7");
+    private final Program cetera = Program.underTest()
+            .with(Map.of("CETERA_JAVA_OPTS", "-Xmx96m", "ETCD_INITIAL_CLUSTER_RELEASE", "3.7"));
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Cluster start(Program... programs) throws IOException {
+        return evidence.closing(Cluster.of(evidence.directory(), programs.length, "--max-txn-ops", "" + TXN_OPS))
+                .start(List.of(programs));
+    }
+
+    private static void fill(RawConnection connection, String prefix, long lease) {
+        for (int first = 0; first < KEYS; first += TXN_OPS) {
+            var txn = TxnRequest.newBuilder();
+            for (int i = first; i < first + TXN_OPS; i++) {
+                var key = ByteString.copyFromUtf8(prefix + "/" + i + PADDING);
+                txn.addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder().setKey(key).setLease(lease)));
+            }
+            var _ = connection.kv(Cluster.PATIENCE).txn(txn.build());
+        }
+    }
+
+    private static DeleteRangeRequest deletePrefix(String prefix) {
+        return DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(prefix + "/"))
+                .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
+                .build();
+    }
+
+    private static long count(Cluster cluster, Member member, long revision) {
+        var all = RangeRequest.newBuilder()
+                .setKey(RawConnection.FIRST_KEY)
+                .setRangeEnd(RawConnection.FIRST_KEY)
+                .setRevision(revision)
+                .setCountOnly(true);
+        return cluster.direct(member).kv(Cluster.PATIENCE).range(all.build()).getCount();
+    }
+
+    @Test
+    void aDeleteAndARevocationThroughEtcdLeaveTheSameStateOnBothKindsOfMember() throws Exception {
+        var cluster = start(etcd, cetera);
+        var go = cluster.direct(cluster.member(0));
+        var java = cluster.member(1);
+        cluster.moveLeader(cluster.member(0));
+        var _ = go.lease(Cluster.PATIENCE)
+                .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600).build());
+        fill(cluster.direct(java), "plain", 0);
+        fill(cluster.direct(java), "leased", LEASE);
+
+        assertThat(go.kv(Cluster.PATIENCE).deleteRange(deletePrefix("plain")).getDeleted())
+                .isEqualTo(KEYS);
+        var _ = go.lease(Cluster.PATIENCE)
+                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+
+        var state = cluster.awaitSame();
+        assertThat(count(cluster, java, 0)).isZero();
+        java.kill();
+        java.start(etcd);
+        assertThat(cluster.awaitSame()).isEqualTo(state);
+    }
+
+    @Test
+    void etcdTakesOverADirectoryWhoseMemberWasKilledDuringADelete() throws Exception {
+        var cluster = start(cetera);
+        var member = cluster.member(0);
+        fill(cluster.direct(member), "key", 0);
+        long filled = cluster.status(member).getHeader().getRevision();
+        var backend = member.dataDir().resolve("member/snap/db");
+        var _ = cluster.direct(member).maintenance(Cluster.PATIENCE).hash(HashRequest.getDefaultInstance()); // commits
+        long index = cluster.status(member).getRaftIndex();
+        long size = Files.size(backend);
+
+        var _ = KVGrpc.newFutureStub(cluster.direct(member).channel()).deleteRange(deletePrefix("key"));
+        cluster.eventually("the delete is in the log and makes the backend grow", () -> cluster.status(member).getRaftIndex() > index && Files.size(backend) > size);
+        member.kill();
+        member.start(etcd);
+
+        assertThat(count(cluster, member, 0)).isZero();
+        assertThat(count(cluster, member, filled)).isEqualTo(KEYS);
+        var hash = cluster.direct(member).hash();
+        assertThat(hash.getHeader().getRevision()).isEqualTo(filled + 1);
+
+        // The rebuild of the index meets the large revision.
+        var _ = member.terminate();
+        member.start(cetera);
+        assertThat(cluster.direct(member).hash().getHash()).isEqualTo(hash.getHash());
+    }
+}
