@@ -35,11 +35,12 @@ public enum Refusal {
             "etcdserver: memory for keys, leases and users exceeded; delete some and compact, or raise -Xmx"),
     TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
 
-    /// Specific to Cetera: etcd builds the response until it runs out of memory. The request's writes, if any, have
-    /// been applied.
+    /// Specific to Cetera: other responses held the memory that this one needs for too long. The request's writes, if
+    /// any, have been applied.
     ANSWER_TOO_LARGE(
             Code.RESOURCE_EXHAUSTED,
-            "etcdserver: answer is too large to be held, ask for less (changes, if any, are made)"),
+            "etcdserver: answer is too large to be held, ask for less (changes, if any, are made): "
+                    + "the memory for sorts and unsent responses is in use; set a limit, read in key order, or raise -Xmx"),
 
     LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
     MEMBER_NOT_FOUND(Code.NOT_FOUND, "etcdserver: member not found"),

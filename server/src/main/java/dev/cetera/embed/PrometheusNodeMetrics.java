@@ -63,6 +63,8 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         metrics.mvcc.watchers.follow(() -> watches.turns().counters().watchers());
         metrics.mvcc.events.follow(() -> watches.turns().counters().events());
         metrics.mvcc.slowWatchers.follow(() -> watches.turns().counters().slowWatchers());
+        var sorts = member.sortMemory();
+        metrics.memory.follow("sorts", sorts.limitBytes(), sorts::usedBytes, sorts::refusals);
         var state = member.stateMemory();
         metrics.memory.follow("state", state.limitBytes(), state::usedBytes, member::growthRefusals);
         metrics.memory.follow(

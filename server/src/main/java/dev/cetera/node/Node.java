@@ -45,7 +45,6 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -155,9 +154,6 @@ public interface Node extends PeerRequestHandler {
     /// Returns the active alarms in a stable order.
     List<AlarmMember> alarms();
 
-    /// Returns the heap budget for responses that must be held in memory in full.
-    ResponseMemoryBudget room();
-
     /// Returns the duration above which a unary RPC is logged as slow, or [Long#MAX_VALUE] if that logging is disabled.
     default long slowCallNanos() {
         return Long.MAX_VALUE;
@@ -173,11 +169,11 @@ public interface Node extends PeerRequestHandler {
 
     void put(PutRequest request, Callback<PutResponse> callback);
 
-    void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback);
+    void deleteRange(DeleteRangeRequest request, Callback<StreamedResponse<DeleteRangeResponse>> callback);
 
     /// Executes a transaction. One that contains only ranges is a read, and is linearizable unless every range is
     /// serializable.
-    void txn(TxnRequest request, Callback<TxnResponse> callback);
+    void txn(TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback);
 
     /// Compacts the key history. With `physical`, completes only after the old data is removed from the backend
     /// file.

@@ -4,7 +4,7 @@ import dev.cetera.schema.KeyValue;
 import java.util.List;
 
 /// The key-values of a response too large to hold in memory, read in chunks from one consistent view as the consumer
-/// becomes ready. It holds a read transaction or a share of the heap until it is fully read or closed.
+/// becomes ready. It holds a read transaction, and the memory of any sort, until it is fully read or closed.
 ///
 /// Thread-safe, but chunks must be requested one at a time.
 public interface StreamedRange extends AutoCloseable {

@@ -15,6 +15,7 @@ import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.Operations;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.watch.Events;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Attributes each request to its client and to the prefix of its first key, and each watch response to the prefix of
@@ -35,10 +36,11 @@ public final class Accounting implements RequestInterceptor {
         var prefix = key == null ? null : prefixes.of(key);
         if (request.message() instanceof TxnRequest txn && request.response() instanceof TxnResponse result) {
             window.addRequest(now, client, prefix, request.elapsedNanos(), 0, 0);
+            var number = new AtomicInteger();
             Operations.forEachExecuted(txn, result, (operation, response) -> {
                 var operationPrefix = prefixes.of(Operations.key(operation));
-                window.addOperation(
-                        now, client, operationPrefix, response.getSerializedSize(), writtenBytes(operation));
+                long read = response.getSerializedSize() + request.streamedBytes(number.getAndIncrement());
+                window.addOperation(now, client, operationPrefix, read, writtenBytes(operation));
             });
         } else {
             long written = request.status().isOk() ? writtenBytes(request.message()) : 0;

@@ -17,6 +17,7 @@ import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.version.PresentedRelease;
@@ -79,7 +80,7 @@ final class DiskMemberTest {
             put(node, "b");
             put(node, "c");
             assertThat(metrics.mvcc.keys.value()).isEqualTo(3);
-            var deleted = new Waiting<DeleteRangeResponse>();
+            var deleted = new Waiting<StreamedResponse<DeleteRangeResponse>>();
             node.deleteRange(
                     DeleteRangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8("a"))

@@ -14,7 +14,6 @@ import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.http.LazyValues;
 import dev.cetera.listener.TestServer;
 import dev.cetera.net.ConnectionTimeouts;
@@ -224,39 +223,27 @@ final class Http2StreamWriterTest {
         return new Reluctant<>(server, KVGrpc.getTxnMethod(), request);
     }
 
-    private boolean isFree(long bytes) {
-        boolean free = server.node.room.tryTake(bytes);
-        server.node.room.giveBack(free ? bytes : 0);
-        return free;
-    }
-
     @Test
-    void whatATransactionHasReadTakesRoomUntilItIsTaken() throws Exception {
-        server.node.room = new ResponseMemoryBudget(6 << 20);
-        putLargeValue();
+    void theReadsOfATransactionAreEncodedAsTheClientConsumesThem() throws Exception {
+        var list = new LazyValues(2_000, 1_000);
+        server.node.list = list;
         var client = readsAllInATransaction();
-        await("the answer is held", LONG, () -> !isFree(2 << 20));
-        var second = readsAllInATransaction();
-        second.call.request(1);
-        var refused = second.end.get(30, TimeUnit.SECONDS);
-        assertThat(refused.getDescription()).isEqualTo(Refusal.ANSWER_TOO_LARGE.text());
         client.call.request(1);
         var read = client.message.get(30, TimeUnit.SECONDS).getResponses(0).getResponseRange();
-        assertThat(read.getKvs(0).getValue().size()).isEqualTo(5 << 20);
+        assertThat(read.getKvsCount()).isEqualTo(2_000);
+        assertThat(read.getKvs(1_999).toByteArray()).isEqualTo(list.at(1_999).encoded());
         assertThat(client.end.get(30, TimeUnit.SECONDS).isOk()).isTrue();
-        await("the room is free", LONG, () -> isFree(6 << 20));
     }
 
     @Test
-    void whoTakesNoneOfItForTooLongGivesTheRoomBack() throws Exception {
-        serve(0, 0, new ConnectionTimeouts(10_000, 10_000, 2_000));
-        server.node.room = new ResponseMemoryBudget(6 << 20);
-        putLargeValue();
+    void aCancelledTransactionClosesItsReads() throws Exception {
+        var list = new LazyValues(100_000, 1_000);
+        server.node.list = list;
         var client = readsAllInATransaction();
-        await("the answer is held", LONG, () -> !isFree(2 << 20));
-        await("the room is free", LONG, () -> isFree(6 << 20));
-        client.call.request(1);
-        assertThat(client.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        await("the response has begun", LONG, () -> list.given.get() > 0);
+        client.call.cancel("not needed", null);
+        list.closed.get(30, TimeUnit.SECONDS);
+        assertThat(list.given.get()).isLessThan(list.bytes() / 2);
     }
 
     private long listsAskedFor() {

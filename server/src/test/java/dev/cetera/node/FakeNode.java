@@ -58,7 +58,7 @@ import dev.cetera.api.etcdserverpb.ResponseOp;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.apply.ResponseOutline;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -112,8 +112,6 @@ public final class FakeNode implements Node, AutoCloseable {
     public volatile @Nullable Refusal promotion;
     /// What every range is answered with, when it is not null.
     public volatile @Nullable StreamedRange list;
-    /// For long answers.
-    public volatile ResponseMemoryBudget room = new ResponseMemoryBudget(Long.MAX_VALUE);
     /// While true nothing is answered.
     public volatile boolean silent;
     /// Renewals that a test answers itself; null when they are answered here.
@@ -235,11 +233,6 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public ResponseMemoryBudget room() {
-        return room;
-    }
-
-    @Override
     public synchronized void range(RangeRequest request, Callback<RawRangeResponse> callback) {
         seen.add(request);
         if (request.getRevision() > revision) {
@@ -305,7 +298,8 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
+    public synchronized void deleteRange(
+            DeleteRangeRequest request, Callback<StreamedResponse<DeleteRangeResponse>> callback) {
         seen.add(request);
         var found = matching(request.getKey(), request.getRangeEnd());
         if (!found.isEmpty()) {
@@ -314,11 +308,13 @@ public final class FakeNode implements Node, AutoCloseable {
         found.forEach(kv -> keys.remove(ByteString.copyFrom(kv.key())));
         answer(
                 callback,
-                DeleteRangeResponse.newBuilder().setDeleted(found.size()).build());
+                streamed(DeleteRangeResponse.newBuilder()
+                        .setDeleted(found.size())
+                        .build()));
     }
 
     @Override
-    public synchronized void txn(TxnRequest request, Callback<TxnResponse> callback) {
+    public synchronized void txn(TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         seen.add(request);
         revision++;
         var response = TxnResponse.newBuilder().setSucceeded(true).setHeader(header(revision));
@@ -337,7 +333,17 @@ public final class FakeNode implements Node, AutoCloseable {
             }
             response.addResponses(answered);
         }
-        answer(callback, response.build());
+        answer(callback, streamed(response.build()));
+    }
+
+    /// Adds [#list], if there is one, to the first operation of a response.
+    private <M extends Message> StreamedResponse<M> streamed(M message) {
+        var rest = list;
+        if (rest == null) {
+            return StreamedResponse.complete(message);
+        }
+        var gap = new ResponseOutline.Gap(0, rest.number(), rest.bytes());
+        return new StreamedResponse<>(new ResponseOutline<>(message, List.of(gap)), rest);
     }
 
     @Override

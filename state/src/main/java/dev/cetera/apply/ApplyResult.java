@@ -30,8 +30,9 @@ public sealed interface ApplyResult {
     /// A v3 request.
     ///
     /// @param id the request ID on which the proposer waits
+    /// @param outcome has the response message, or a [DeferredResponse]
     /// @param overQuota whether the request exceeded the quota; the caller then proposes the NOSPACE alarm
-    record Request(long id, Outcome<? extends Message> outcome, boolean overQuota) implements ApplyResult {}
+    record Request(long id, Outcome<?> outcome, boolean overQuota) implements ApplyResult {}
 
     /// A request that concerns users and roles.
     ///

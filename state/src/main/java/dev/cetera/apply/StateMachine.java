@@ -17,9 +17,7 @@ import dev.cetera.api.etcdserverpb.LeaseCheckpointResponse;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
-import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.auth.Authorization;
@@ -39,6 +37,8 @@ import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.IndexSettings;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeBatch;
+import dev.cetera.mvcc.RangeSpec;
 import dev.cetera.mvcc.Store;
 import dev.cetera.mvcc.View;
 import dev.cetera.mvcc.WriteTxn;
@@ -62,6 +62,7 @@ import java.util.ArrayList;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,8 @@ public final class StateMachine implements Closeable {
     /// The backend's consistent index when it was loaded. Replaying entries up to it rebuilds only in-memory state.
     private long initialConsistentIndex;
 
+    private LongPredicate isAwaited = _ -> false;
+
     private long growths;
     private @Nullable String lastOperation;
 
@@ -141,7 +144,7 @@ public final class StateMachine implements Closeable {
         this.quota = quota;
         this.memory = new StateMemory(memoryBytes, store, lessor, authStore, v2Store);
         this.budget = budget;
-        this.txnApplier = new TxnApplier(lessor, budget, feature -> feature.in(clusterVersion()));
+        this.txnApplier = new TxnApplier(lessor, feature -> feature.in(clusterVersion()));
         this.release = release;
         this.watchers = watchers;
         this.initialConsistentIndex = backend.consistentIndex();
@@ -238,7 +241,7 @@ public final class StateMachine implements Closeable {
         return store;
     }
 
-    /// Returns the memory budget for responses that are built in full.
+    /// Returns the memory budget for sorted ranges.
     public ResponseMemoryBudget room() {
         return budget;
     }
@@ -281,17 +284,19 @@ public final class StateMachine implements Closeable {
         return v2Store.hasEnded(nowUnixNanos);
     }
 
-    /// Executes a range request against the latest state and returns the complete result.
-    ///
-    /// @param reservation the memory reservation for the key-values of the response
-    public Outcome<RangeExecutor.Ranged> read(RangeRequest request, ResponseMemoryBudget.Reservation reservation)
-            throws IOException {
-        return store.read(view -> RangeExecutor.range(view::range, request, reservation.reset()));
+    /// Executes a range request against the latest state and returns the complete result, whatever its size.
+    public Outcome<RangeBatch.Result> read(RangeSpec spec) throws IOException {
+        return store.read(view -> new RangeBatch(store, Long.MAX_VALUE).read(view, spec));
     }
 
     /// Executes a transaction that contains only ranges against the latest state.
-    public Outcome<TxnResponse> read(TxnRequest request) throws IOException {
-        return store.read(view -> txnApplier.read(view, request));
+    ///
+    /// @return a [TxnResponse], or a [DeferredResponse] for one
+    public Outcome<Object> read(TxnRequest request) throws IOException {
+        return store.read(view -> {
+            var reads = new ResponseReads(store, true, budget.freeBytes());
+            return reads.finish(txnApplier.read(view, request, reads), view);
+        });
     }
 
     /// Serves HashKV as etcd of the given version does.
@@ -323,6 +328,12 @@ public final class StateMachine implements Closeable {
     }
 
     // Methods confined to the applier
+
+    /// Sets the test for whether a local client waits for the response to a request, by its ID. Without such a client,
+    /// the response lacks all key-values. With one, it may be a [DeferredResponse].
+    public void respondTo(LongPredicate awaited) {
+        isAwaited = awaited;
+    }
 
     /// Replaces the snapshot's membership with the backend's, which is newer. Must be called before the first entry
     /// is applied.
@@ -527,17 +538,16 @@ public final class StateMachine implements Closeable {
         }
         // etcd applies a request that exceeds the quota and still returns NOSPACE; all members must do the same.
         boolean overQuota = !quota.allows(request, Releases.applying(clusterVersion()));
-        Outcome<? extends Message> outcome = change(request, entry, nowNanos);
-        boolean exceeded = overQuota && wasApplied(outcome);
+        boolean mayRead =
+                request.hasTxn() || request.hasDeleteRange() || request.getPut().getPrevKv();
+        boolean awaited = mayRead && !overQuota && isAwaited.test(payload.id());
+        // A put returns one value at most, which is never deferred.
+        var reads = new ResponseReads(store, awaited, request.hasPut() ? Long.MAX_VALUE : budget.freeBytes());
+        var changed = change(request, entry, nowNanos, reads);
+        Outcome<?> outcome = reads.finish(changed, store.view());
+        boolean exceeded = overQuota && outcome instanceof Outcome.Done;
         return new ApplyResult.Request(
                 payload.id(), exceeded ? new Outcome.Refused<>(Refusal.NO_SPACE) : outcome, exceeded);
-    }
-
-    private static boolean wasApplied(Outcome<?> outcome) {
-        return switch (outcome) {
-            case Outcome.Done<?> _ -> true;
-            case Outcome.Refused<?>(var reason) -> reason == Refusal.ANSWER_TOO_LARGE;
-        };
     }
 
     private @Nullable Refusal checkAlarms(InternalRaftRequest request, ApplyRules rules) {
@@ -565,17 +575,18 @@ public final class StateMachine implements Closeable {
         return members.now().version();
     }
 
-    private Outcome<? extends Message> change(InternalRaftRequest request, Entry entry, long nowNanos)
-            throws IOException {
+    private Outcome<? extends Message> change(
+            InternalRaftRequest request, Entry entry, long nowNanos, ResponseReads reads) throws IOException {
         if (request.hasPut()) {
-            return inTransaction(entry, txn -> txnApplier.put(txn, request.getPut()));
+            return inTransaction(entry, txn -> txnApplier.put(txn, request.getPut(), reads));
         }
         if (request.hasTxn()) {
             View before = store.view();
-            return inTransaction(entry, txn -> txnApplier.txn(txn, before, request.getTxn()));
+            return inTransaction(entry, txn -> txnApplier.txn(txn, before, request.getTxn(), reads));
         }
         if (request.hasDeleteRange()) {
-            return inTransaction(entry, txn -> txnApplier.delete(txn, request.getDeleteRange()));
+            return inTransaction(
+                    entry, txn -> new Outcome.Done<>(txnApplier.delete(txn, request.getDeleteRange(), reads)));
         }
         if (request.hasLeaseGrant()) {
             return grant(request.getLeaseGrant(), nowNanos);

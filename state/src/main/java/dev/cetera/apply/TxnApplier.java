@@ -1,7 +1,6 @@
 package dev.cetera.apply;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
@@ -17,7 +16,9 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeBatch;
 import dev.cetera.mvcc.RangeQuery;
+import dev.cetera.mvcc.RangeSpec;
 import dev.cetera.mvcc.RangeSummary;
 import dev.cetera.mvcc.View;
 import dev.cetera.mvcc.WriteTxn;
@@ -33,26 +34,25 @@ import org.jspecify.annotations.Nullable;
 /// comparisons, including nested ones, against the prior state; check everything that could be rejected; then execute
 /// the operations in order, which can no longer fail.
 ///
-/// The data that a transaction reads is bounded, because an entry whose response exceeds the heap would crash every
-/// member, and again on each restart. Whether a member can build the response depends on its memory, so the state
-/// change never depends on that.
+/// Comparisons hold one key-value at a time. All other reads go through [ResponseReads], which bounds them, and the
+/// state change never depends on those.
 final class TxnApplier {
-    /// The copies of a response in memory: the key-values that were read, and the message.
-    private static final int COPIES = 2;
-
     private static final byte[] NO_BYTES = {};
 
+    /// A source of key-values: a point-in-time view of the store, or a transaction that sees its own writes.
+    @FunctionalInterface
+    private interface Source {
+        /// See [View#range(RangeQuery, Predicate)].
+        Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException;
+    }
+
     private final Lessor lessor;
-    private final ResponseMemoryBudget budget;
     private final Predicate<Feature> features;
 
-    /// @param budget the memory budget for responses; if it is exhausted, changes are still applied but no response
-    ///     is built
     /// @param features those of the cluster version, which choose among the errors of a transaction
-    TxnApplier(Lessor lessor, ResponseMemoryBudget budget, Predicate<Feature> features) {
+    TxnApplier(Lessor lessor, Predicate<Feature> features) {
         this.features = features;
         this.lessor = lessor;
-        this.budget = budget;
     }
 
     /// The branch that a transaction and each nested one takes, determined before any change.
@@ -62,7 +62,7 @@ final class TxnApplier {
     private record Path(boolean succeeded, List<RequestOp> ops, List<Path> nested) {}
 
     /// Executes a transaction that contains only ranges against one view. May be called from any thread.
-    Outcome<TxnResponse> read(View view, TxnRequest request) throws IOException {
+    Outcome<TxnResponse> read(View view, TxnRequest request, ResponseReads reads) throws IOException {
         var path = choosePath(view::range, request);
         if (view.isOvertaken()) {
             // The compared revisions may have been compacted concurrently.
@@ -73,15 +73,14 @@ final class TxnApplier {
             return new Outcome.Refused<>(refusal);
         }
         var response = TxnResponse.newBuilder().setSucceeded(path.succeeded()).setHeader(header(view.revision()));
-        try (var reservation = budget.share(COPIES)) {
-            for (var op : path.ops()) {
-                switch (RangeExecutor.range(view::range, op.getRequestRange(), reservation)) {
-                    case Outcome.Refused<RangeExecutor.Ranged>(var reason) -> {
-                        return new Outcome.Refused<>(reason);
-                    }
-                    case Outcome.Done<RangeExecutor.Ranged>(var found) ->
-                        response.addResponses(ResponseOp.newBuilder().setResponseRange(response(found)));
+        for (var op : path.ops()) {
+            reads.beginOperation();
+            switch (reads.read(view, RangeRequests.spec(op.getRequestRange()))) {
+                case Outcome.Refused<RangeBatch.Result>(var reason) -> {
+                    return new Outcome.Refused<>(reason);
                 }
+                case Outcome.Done<RangeBatch.Result>(var found) ->
+                    response.addResponses(ResponseOp.newBuilder().setResponseRange(response(found)));
             }
         }
         return new Outcome.Done<>(response.build());
@@ -99,7 +98,7 @@ final class TxnApplier {
         return refusal == Refusal.FUTURE_REVISION || refusal == Refusal.COMPACTED ? refusal : null;
     }
 
-    Outcome<TxnResponse> txn(WriteTxn txn, View before, TxnRequest request) throws IOException {
+    Outcome<TxnResponse> txn(WriteTxn txn, View before, TxnRequest request, ResponseReads reads) throws IOException {
         var path = choosePath(txn::range, request);
         var refusal = check(txn::range, path, before);
         if (refusal == null) {
@@ -108,18 +107,13 @@ final class TxnApplier {
         if (refusal != null) {
             return new Outcome.Refused<>(refusal);
         }
-        try (var reservation = budget.share(COPIES)) {
-            var response = run(txn, path, reservation);
-            return reservation.isExceeded()
-                    ? new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE)
-                    : new Outcome.Done<>(
-                            response.setHeader(header(txn.revision())).build());
-        }
+        var response = run(txn, path, reads);
+        return new Outcome.Done<>(response.setHeader(header(txn.revision())).build());
     }
 
     // First pass: comparisons
 
-    private static Path choosePath(RangeExecutor.Source source, TxnRequest request) throws IOException {
+    private static Path choosePath(Source source, TxnRequest request) throws IOException {
         boolean succeeded = true;
         for (var compare : request.getCompareList()) {
             if (!evaluate(source, compare)) {
@@ -140,7 +134,7 @@ final class TxnApplier {
     /// Returns whether every key in the range satisfies the comparison. A missing key has zero for all numeric
     /// fields, and fails any value comparison. Versions and revisions, which almost every transaction compares, are
     /// served from the index without reading the backend.
-    private static boolean evaluate(RangeExecutor.Source source, Compare compare) throws IOException {
+    private static boolean evaluate(Source source, Compare compare) throws IOException {
         var keyValues = RangeQuery.between(
                 compare.getKey().toByteArray(), compare.getRangeEnd().toByteArray());
         var range = switch (compare.getTarget()) {
@@ -187,7 +181,7 @@ final class TxnApplier {
     // Second pass: validation
 
     /// Validates the puts, and also the ranges if the cluster version validates the operations in order.
-    private @Nullable Refusal check(RangeExecutor.Source source, Path path, View before) throws IOException {
+    private @Nullable Refusal check(Source source, Path path, View before) throws IOException {
         int nested = 0;
         for (var op : path.ops()) {
             var refusal = switch (op.getRequestCase()) {
@@ -206,7 +200,7 @@ final class TxnApplier {
         return null;
     }
 
-    private @Nullable Refusal check(RangeExecutor.Source source, PutRequest put) throws IOException {
+    private @Nullable Refusal check(Source source, PutRequest put) throws IOException {
         boolean noLease = put.getLease() != 0 && !lessor.exists(put.getLease());
         if (noLease && features.test(Feature.TXN_PUT_LEASE_FIRST)) {
             return Refusal.LEASE_NOT_FOUND;
@@ -217,7 +211,7 @@ final class TxnApplier {
         return noLease ? Refusal.LEASE_NOT_FOUND : null;
     }
 
-    private static boolean exists(RangeExecutor.Source source, ByteString key) throws IOException {
+    private static boolean exists(Source source, ByteString key) throws IOException {
         var query = RangeQuery.one(key.toByteArray()).countOnly();
         return source.range(query, _ -> true) instanceof Outcome.Done<RangeSummary>(var rangeSummary)
                 && rangeSummary.count() > 0;
@@ -250,19 +244,18 @@ final class TxnApplier {
 
     // Third pass: execution
 
-    private TxnResponse.Builder run(WriteTxn txn, Path path, ResponseMemoryBudget.Reservation reservation)
-            throws IOException {
+    private TxnResponse.Builder run(WriteTxn txn, Path path, ResponseReads reads) throws IOException {
         var response = TxnResponse.newBuilder().setSucceeded(path.succeeded());
         int nested = 0;
         for (var op : path.ops()) {
             var result = ResponseOp.newBuilder();
             switch (op.getRequestCase()) {
-                case REQUEST_RANGE -> result.setResponseRange(range(txn, op.getRequestRange(), reservation));
-                case REQUEST_PUT -> result.setResponsePut(checkedPut(txn, op.getRequestPut(), reservation::admits));
+                case REQUEST_RANGE -> result.setResponseRange(range(txn, op.getRequestRange(), reads));
+                case REQUEST_PUT -> result.setResponsePut(checkedPut(txn, op.getRequestPut(), reads));
                 case REQUEST_DELETE_RANGE ->
-                    result.setResponseDeleteRange(delete(txn, op.getRequestDeleteRange(), reservation));
+                    result.setResponseDeleteRange(delete(txn, op.getRequestDeleteRange(), reads));
                 case REQUEST_TXN ->
-                    result.setResponseTxn(run(txn, path.nested().get(nested++), reservation)
+                    result.setResponseTxn(run(txn, path.nested().get(nested++), reads)
                             .setHeader(ResponseHeader.getDefaultInstance()));
                 case REQUEST_NOT_SET -> {}
             }
@@ -271,35 +264,24 @@ final class TxnApplier {
         return response;
     }
 
-    private static RangeResponse range(WriteTxn txn, RangeRequest request, ResponseMemoryBudget.Reservation reservation)
-            throws IOException {
-        if (reservation.isExceeded()) {
-            return RangeResponse.getDefaultInstance();
-        }
-        return switch (RangeExecutor.range(txn::range, request, reservation)) {
-            case Outcome.Done<RangeExecutor.Ranged>(var found) -> response(found);
-            case Outcome.Refused<RangeExecutor.Ranged>(var reason) -> {
-                if (reason != Refusal.ANSWER_TOO_LARGE) {
-                    throw new IllegalStateException("a range failed after validation: " + reason);
-                }
-                yield RangeResponse.getDefaultInstance();
-            }
-        };
+    private static RangeResponse range(WriteTxn txn, RangeRequest request, ResponseReads reads) throws IOException {
+        reads.beginOperation();
+        return response(reads.read(txn, RangeRequests.spec(request)));
     }
 
-    Outcome<PutResponse> put(WriteTxn txn, PutRequest put) throws IOException {
+    Outcome<PutResponse> put(WriteTxn txn, PutRequest put, ResponseReads reads) throws IOException {
         // Outside a transaction, every release checks the lease first.
         if (put.getLease() != 0 && !lessor.exists(put.getLease())) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }
         var refusal = check(txn::range, put);
-        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(checkedPut(txn, put, _ -> true));
+        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(checkedPut(txn, put, reads));
     }
 
-    /// @param admitted reserves memory for the previous key-value, if requested, and returns whether it fits
-    private PutResponse checkedPut(WriteTxn txn, PutRequest put, Predicate<KeyValue> admitted) throws IOException {
+    private static PutResponse checkedPut(WriteTxn txn, PutRequest put, ResponseReads reads) throws IOException {
+        reads.beginOperation();
         var key = put.getKey().toByteArray();
-        var before = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease() ? txn.get(key) : null;
+        var before = put.getIgnoreValue() || put.getIgnoreLease() ? txn.get(key) : null;
         if (before == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
             // This transaction deleted the key through an open-ended range. etcd admits such a request, then crashes
             // applying it, and again on every restart.
@@ -308,12 +290,15 @@ final class TxnApplier {
         var value =
                 put.getIgnoreValue() ? existing(before).value() : put.getValue().toByteArray();
         long lease = put.getIgnoreLease() ? existing(before).lease() : put.getLease();
-        txn.put(key, value, lease);
-        var response = PutResponse.newBuilder().setHeader(header(txn.revision()));
-        if (put.getPrevKv() && before != null && admitted.test(before)) {
-            response.setPrevKv(message(before));
+        var response = PutResponse.newBuilder();
+        if (put.getPrevKv()) {
+            for (var previous :
+                    reads.read(txn, RangeSpec.of(RangeQuery.one(key))).kvs()) {
+                response.setPrevKv(ResponseOutline.message(previous));
+            }
         }
-        return response.build();
+        txn.put(key, value, lease);
+        return response.setHeader(header(txn.revision())).build();
     }
 
     private static KeyValue existing(@Nullable KeyValue kv) {
@@ -323,28 +308,16 @@ final class TxnApplier {
         return kv;
     }
 
-    Outcome<DeleteRangeResponse> delete(WriteTxn txn, DeleteRangeRequest request) throws IOException {
-        try (var reservation = budget.share(COPIES)) {
-            var response = delete(txn, request, reservation);
-            return reservation.isExceeded()
-                    ? new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE)
-                    : new Outcome.Done<>(response);
-        }
-    }
-
-    private DeleteRangeResponse delete(
-            WriteTxn txn, DeleteRangeRequest request, ResponseMemoryBudget.Reservation reservation) throws IOException {
+    DeleteRangeResponse delete(WriteTxn txn, DeleteRangeRequest request, ResponseReads reads) throws IOException {
+        reads.beginOperation();
         var key = request.getKey().toByteArray();
         var end = request.getRangeEnd().toByteArray();
         var response = DeleteRangeResponse.newBuilder();
         if (request.getPrevKv()) {
-            var _ = txn.range(RangeQuery.between(key, end), kv -> {
-                boolean admitted = reservation.admits(kv);
-                if (admitted) {
-                    response.addPrevKvs(message(kv));
-                }
-                return admitted;
-            });
+            for (var previous :
+                    reads.read(txn, RangeSpec.of(RangeQuery.between(key, end))).kvs()) {
+                response.addPrevKvs(ResponseOutline.message(previous));
+            }
         }
         var deleted = txn.deleteRange(key, end);
         return response.setDeleted(deleted).setHeader(header(txn.revision())).build();
@@ -356,25 +329,14 @@ final class TxnApplier {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 
-    private static RangeResponse response(RangeExecutor.Ranged found) {
+    private static RangeResponse response(RangeBatch.Result found) {
         var response = RangeResponse.newBuilder()
                 .setHeader(header(found.revision()))
                 .setMore(found.more())
                 .setCount(found.count());
         for (var kv : found.kvs()) {
-            response.addKvs(message(kv));
+            response.addKvs(ResponseOutline.message(kv));
         }
         return response.build();
-    }
-
-    /// Converts a key-value to its protobuf message, aliasing its immutable bytes.
-    private static dev.cetera.api.mvccpb.KeyValue message(KeyValue kv) {
-        try {
-            var in = UnsafeByteOperations.unsafeWrap(kv.encoded()).newCodedInput();
-            in.enableAliasing(true);
-            return dev.cetera.api.mvccpb.KeyValue.parseFrom(in);
-        } catch (IOException malformed) {
-            throw new IllegalStateException("cannot decode a stored key-value", malformed);
-        }
     }
 }

@@ -2,143 +2,109 @@ package dev.cetera.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
-import dev.cetera.index.KeyCursor;
-import dev.cetera.index.KeyVersion;
 import dev.cetera.mvcc.RecordReader.GoneException;
 import dev.cetera.schema.KeyValue;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the key-values of a range at one revision, in key order and in chunks, so that unread data uses no memory. The
-/// count and total size are computed up front, by walking the index or, if the key-values are filtered or trimmed, the
-/// key-values themselves.
+/// Reads the key-values of one or more ranges, one range after the other and in chunks, so that unread data uses no
+/// memory. The caller first has the cursor [#measure] the result, because a response starts with its length.
 ///
-/// From then until it is closed, the cursor holds a backend snapshot and the index files. Neither a compaction nor a
-/// replacement of the file can affect it between chunks, and the file cannot reuse pages in the meantime.
+/// Until it is closed, the cursor holds a backend snapshot and the index files. Neither a compaction nor a replacement
+/// of the file can affect it between chunks, and the file cannot reuse pages in the meantime.
 ///
-/// Thread-safe: any thread may close the cursor, without waiting for a read in progress. Chunks are read sequentially,
-/// on any thread.
+/// Thread-safe: any thread may close the cursor, without waiting for a read in progress. The other methods are called
+/// sequentially, on any thread.
 public final class RangeCursor implements Closeable {
-    /// Filters or trims each key-value for the response.
-    @FunctionalInterface
-    public interface Shape {
-        Shape AS_STORED = kv -> kv;
-
-        /// Returns the key-value to include, or null to omit it.
-        @Nullable
-        KeyValue of(KeyValue stored);
-    }
-
-    /// The values computed up front; see the cursor's methods of the same names.
-    private record Summary(
-            long number, long bytes, boolean more, @Nullable List<KeyValue> whole) {}
+    /// The size of one range's result.
+    ///
+    /// @param number the number of key-values
+    /// @param bytes the sum of their [KeyValue#listedBytes]
+    /// @param more whether the limit truncates the result
+    /// @param count the number of keys in the range, before the filter and the limit
+    public record Part(long number, long bytes, boolean more, long count) {}
 
     private final View view;
-    private final Shape shape;
-    private final long rangeCount;
-    private final Summary summary;
-
-    // State confined to the thread that reads a chunk; the lock taken before and after each chunk publishes it
     private final RecordReader reader;
-    private KeyCursor keys;
+    private final List<RangeScan> scans = new ArrayList<>();
+
+    // State confined to the thread that reads; the lock taken before and after each read publishes it
+    private final List<Part> parts = new ArrayList<>();
+    private @Nullable List<KeyValue> whole;
+    private long number;
+    private long bytes;
+    private long sortBytes;
+
+    /// The range being read, and (next fields) its iteration and the number of its key-values not yet returned.
+    private int current = -1;
+
+    private Versions versions = () -> null;
+    private long remainingInPart;
 
     /// The number of key-values not yet returned.
     private long remaining;
 
-    /// Whether a chunk is being read, which needs the backend snapshot until it ends.
+    @GuardedBy("this")
+    private Runnable releaseSortMemory = () -> {};
+
+    /// Whether a read is in progress, which needs the backend snapshot until it ends.
     @GuardedBy("this")
     private boolean reading;
 
     @GuardedBy("this")
     private boolean released;
 
-    /// Written under the lock; the thread that reads a chunk checks it without the lock.
+    /// Written under the lock; the thread that reads checks it without the lock.
     private volatile boolean closed;
 
     /// Takes ownership of the reader, and of one reference to the view's index.
-    private RangeCursor(View view, RecordReader reader, RangeQuery query, long at, Shape shape, long keep)
-            throws IOException, GoneException {
+    private RangeCursor(View view, RecordReader reader, List<RangePosition> ranges) {
         this.view = view;
         this.reader = reader;
-        this.shape = shape;
-        synchronized (this) {
-            keys = view.live(query.key(), query.exclusiveEnd(), at);
-            long most = query.maxKeyValues();
-            boolean unmodified = shape.equals(Shape.AS_STORED);
-            summary = unmodified ? summarizeFromIndex(most, keep) : summarizeFromValues(most, keep);
-            rangeCount = unmodified && !summary.more()
-                    ? summary.number()
-                    : view.count(query.key(), query.exclusiveEnd(), at).keys();
-            remaining = summary.number();
-            if (summary.whole() != null) {
-                close();
-            } else {
-                keys = view.live(query.key(), query.exclusiveEnd(), at);
-            }
+        for (var range : ranges) {
+            scans.add(new RangeScan(view, completeRecords(reader), range, () -> closed));
         }
     }
 
-    /// Computes the summary from the index alone, which suffices for unmodified key-values.
-    private Summary summarizeFromIndex(long most, long keep) throws IOException, GoneException {
-        long total = 0;
-        long sum = 0;
-        var kept = new ArrayList<KeyVersion>();
-        var version = nextVersion();
-        for (; version != null && total < most; version = nextVersion()) {
-            total++;
-            sum += KeyValue.listedBytes(version.bytes());
-            if (sum <= keep) {
-                kept.add(version);
+    /// Adapts a reader that must pass [RecordReader#requireComplete] before its first read.
+    static SortedVersions.Records completeRecords(RecordReader reader) {
+        return version -> {
+            try {
+                return reader.read(version);
+            } catch (GoneException impossible) {
+                throw new IllegalStateException("data is missing from a backend snapshot", impossible);
             }
-        }
-        if (sum > keep) {
-            reader.requireComplete();
-            return new Summary(total, sum, version != null, null);
-        }
-        var whole = new ArrayList<KeyValue>(kept.size());
-        for (var each : kept) {
-            whole.add(reader.read(each));
-        }
-        return new Summary(total, sum, version != null, whole);
+        };
     }
 
-    private Summary summarizeFromValues(long most, long keep) throws IOException, GoneException {
-        long total = 0;
-        long sum = 0;
-        var kept = new ArrayList<KeyValue>();
-        var kv = nextShaped();
-        for (; kv != null && total < most; kv = nextShaped()) {
-            total++;
-            sum += kv.listedBytes();
-            if (sum <= keep) {
-                kept.add(kv);
-            } else if (!kept.isEmpty()) {
-                kept = new ArrayList<>();
-            }
-        }
-        return new Summary(total, sum, kv != null, sum <= keep ? kept : null);
-    }
-
-    /// Opens a cursor. Fails with the same errors as [View#range].
+    /// Opens a cursor over one range of the latest view. Fails with the same errors as [View#range].
     ///
-    /// @param keep the size up to which the result is read at once; see [#whole]
-    static Outcome<RangeCursor> of(Store store, View view, RangeQuery query, Shape shape, long keep)
-            throws IOException {
-        long at = query.revision() <= 0 ? view.revision() : query.revision();
-        var refusal = view.refusal(at);
-        if (refusal != null) {
-            return new Outcome.Refused<>(refusal);
+    /// @param spec must not be count-only
+    public static Outcome<RangeCursor> open(Store store, RangeSpec spec) throws IOException {
+        return store.read(view -> open(store, view, List.of(RangePosition.in(view, spec))));
+    }
+
+    static Outcome<RangeCursor> open(Store store, View view, List<RangePosition> ranges) throws IOException {
+        long oldest = Long.MAX_VALUE;
+        for (var range : ranges) {
+            var refusal = view.refusal(range.at());
+            if (refusal != null) {
+                return new Outcome.Refused<>(refusal);
+            }
+            oldest = Math.min(oldest, range.at());
         }
         if (!view.index().retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var reader = new RecordReader(store, view, at);
+        var reader = new RecordReader(store, view, oldest);
         RangeCursor cursor = null;
         try {
-            cursor = new RangeCursor(view, reader, query, at, shape, keep);
+            reader.requireComplete();
+            cursor = new RangeCursor(view, reader, ranges);
             return new Outcome.Done<>(cursor);
         } catch (GoneException _) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
@@ -155,30 +121,62 @@ public final class RangeCursor implements Closeable {
         return view.revision();
     }
 
-    /// Returns the number of keys in the range, before filters and limit.
-    public long count() {
-        return rangeCount;
+    /// Returns the memory with which each sort takes one scan; 0 if all ranges are in key order. Must precede any
+    /// close.
+    public long wantedSortBytes() throws IOException {
+        long most = 0;
+        for (var scan : scans) {
+            most = Math.max(most, scan.sortBytes());
+        }
+        return most;
     }
 
-    /// Returns whether the limit truncated the result.
-    public boolean more() {
-        return summary.more();
+    /// Computes the size of the result. Must be called once, before any close and before the methods below.
+    ///
+    /// @param keep the size up to which the result is read at once; see [#whole]
+    /// @param grantedSortBytes the memory that sorts may use
+    /// @param release run when the cursor no longer uses that memory
+    public void measure(long keep, long grantedSortBytes, Runnable release) throws IOException {
+        synchronized (this) {
+            releaseSortMemory = release;
+            reading = true;
+        }
+        try {
+            sortBytes = grantedSortBytes;
+            var kept = new ArrayList<KeyValue>();
+            for (var scan : scans) {
+                var summary = scan.summarize(keep - bytes, sortBytes);
+                parts.add(new Part(summary.number(), summary.bytes(), summary.more(), scan.count()));
+                number += summary.number();
+                bytes += summary.bytes();
+                kept.addAll(Objects.requireNonNullElse(summary.kvs(), List.of()));
+            }
+            whole = bytes <= keep ? kept : null;
+            remaining = whole == null ? number : 0;
+        } finally {
+            endRead();
+        }
     }
 
-    /// Returns the total number of key-values in the result.
+    /// Returns the size of each range's result.
+    public List<Part> parts() {
+        return parts;
+    }
+
+    /// Returns the total number of key-values.
     public long number() {
-        return summary.number();
+        return number;
     }
 
-    /// Returns the sum of [KeyValue#listedBytes] over the result.
+    /// Returns the sum of [KeyValue#listedBytes] over all key-values.
     public long bytes() {
-        return summary.bytes();
+        return bytes;
     }
 
-    /// Returns the complete result if its size is within `keep`, otherwise null. If it is not null, the cursor is
+    /// Returns all key-values if their size is within `keep`, otherwise null. If it is not null, the cursor is
     /// already closed.
     public @Nullable List<KeyValue> whole() {
-        return summary.whole();
+        return whole;
     }
 
     /// Returns the next chunk: at least one key-value, and as many as it takes to reach `most` bytes. Returns an
@@ -193,12 +191,14 @@ public final class RangeCursor implements Closeable {
         try {
             return readChunk(most);
         } finally {
-            synchronized (this) {
-                reading = false;
-                if (closed || remaining == 0) {
-                    close();
-                }
-            }
+            endRead();
+        }
+    }
+
+    private synchronized void endRead() {
+        reading = false;
+        if (closed || remaining == 0) {
+            close();
         }
     }
 
@@ -217,41 +217,32 @@ public final class RangeCursor implements Closeable {
 
     /// Returns the next key-value of the result, which must exist. Returns null once the cursor is closed.
     private @Nullable KeyValue nextExpected() throws IOException {
-        try {
-            var kv = nextShaped();
-            if (kv != null || closed) {
-                return kv;
-            }
-        } catch (GoneException impossible) {
-            throw new IllegalStateException("data is missing from a backend snapshot", impossible);
+        while (remainingInPart == 0) {
+            remainingInPart = parts.get(++current).number();
+            versions = scans.get(current).inOrder(sortBytes);
         }
-        throw new IllegalStateException("data is missing from a store view");
-    }
-
-    /// Returns the next key-value that passes the shape; null at the end and once the cursor is closed.
-    private @Nullable KeyValue nextShaped() throws IOException, GoneException {
-        for (var version = nextVersion(); version != null; version = nextVersion()) {
-            var kv = shape.of(reader.read(version));
-            if (kv != null) {
-                return kv;
-            }
+        remainingInPart--;
+        var version = versions.next();
+        if (closed) {
+            return null;
         }
-        return null;
+        if (version == null) {
+            throw new IllegalStateException("data is missing from a store view");
+        }
+        return scans.get(current).read(version);
     }
 
-    private @Nullable KeyVersion nextVersion() throws IOException {
-        return !closed && keys.next() ? keys.version() : null;
-    }
-
-    /// Releases the backend snapshot and the index, or leaves that to the reader if a chunk is being read. Unread
+    /// Releases the backend snapshot, the index and the sort's memory, or leaves that to a read in progress. Unread
     /// key-values are discarded.
     @Override
     public synchronized void close() {
         closed = true;
         if (!reading && !released) {
             released = true;
+            versions = () -> null;
             reader.close();
             view.index().release();
+            releaseSortMemory.run();
         }
     }
 }

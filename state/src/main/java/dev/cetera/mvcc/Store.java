@@ -412,13 +412,6 @@ public final class Store implements Closeable {
         return read(current -> current.range(query));
     }
 
-    /// Like [#range], but returns a cursor that reads the result in chunks. The caller must close it.
-    ///
-    /// @param keep the size in bytes up to which the result is read at once
-    public Outcome<RangeCursor> list(RangeQuery query, RangeCursor.Shape shape, long keep) throws IOException {
-        return read(current -> RangeCursor.of(this, current, query, shape, keep));
-    }
-
     /// Returns the changes from a revision on, within limits. The cost is proportional to the result, however old it
     /// is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an empty
     /// result.

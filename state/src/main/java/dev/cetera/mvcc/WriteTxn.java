@@ -51,8 +51,13 @@ public final class WriteTxn implements AutoCloseable {
     }
 
     /// Returns the store as this transaction sees it. Valid until the next change.
-    private View peek() {
+    View peek() {
         return store.peek(revision(), spill == null ? null : spill.file());
+    }
+
+    /// Returns the number of changes so far, which is the sub revision of the next one.
+    int changes() {
+        return changes;
     }
 
     /// Returns the revision that this transaction sees: the starting revision, plus one once it has made a change.

@@ -1,35 +1,30 @@
 package dev.cetera.apply;
 
 import static dev.cetera.apply.Machine.ask;
-import static dev.cetera.apply.Machine.compare;
+import static dev.cetera.apply.Machine.bytes;
+import static dev.cetera.apply.Machine.compact;
 import static dev.cetera.apply.Machine.delete;
 import static dev.cetera.apply.Machine.op;
 import static dev.cetera.apply.Machine.put;
 import static dev.cetera.apply.Machine.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.Compare.CompareResult;
-import dev.cetera.api.etcdserverpb.Compare.CompareTarget;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.mvcc.RangeQuery;
-import dev.cetera.schema.KeyValue;
 import java.io.IOException;
-import java.util.stream.IntStream;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Tests transactions whose responses exceed the memory budget. Every member applies every entry, and again after a
-/// restart, so a response that is too large must not crash them.
+/// Tests requests whose responses are too large to be built while they are applied.
 final class LongResponsesTest {
-    private static final int KEYS = 10;
-    private static final String VALUE = "v".repeat(100_000);
-    /// What one of them takes, and a little more.
-    private static final int BYTES = 101_000;
+    private static final int KEYS = 5;
+    private static final String PADDING = " ".repeat(300_000);
 
     private final Machine machine;
 
@@ -40,104 +35,130 @@ final class LongResponsesTest {
     @BeforeEach
     void fill() throws IOException {
         for (int i = 0; i < KEYS; i++) {
-            machine.outcome(ask(put("k" + i, VALUE)));
+            machine.outcome(ask(put("k" + i, "old" + PADDING)));
         }
     }
 
     private static RangeRequest.Builder all() {
-        return range("k").setRangeEnd(Machine.bytes("l"));
+        return range("k").setRangeEnd(bytes("l"));
     }
 
-    /// Beside the few that every answer may have; a message is there twice.
-    private static ResponseMemoryBudget roomFor(int keyValues) {
-        return new ResponseMemoryBudget(2 * ((long) keyValues * BYTES + ResponseMemoryBudget.FREE_BYTES));
+    private static DeferredResponse deferred(Outcome<?> outcome) {
+        return (DeferredResponse) ((Outcome.Done<?>) outcome).value();
     }
 
-    private Outcome<TxnResponse> txn(TxnRequest.Builder request, int keyValues) throws IOException {
-        var store = machine.state.store();
-        var before = store.view();
-        var txn = store.begin();
-        var outcome = new TxnApplier(machine.state.leases(), roomFor(keyValues), _ -> false)
-                .txn(txn, before, request.build());
-        txn.end();
-        return outcome;
+    private static List<String> texts(List<KeyValue> kvs) {
+        return kvs.stream()
+                .map(kv -> kv.getKey().toStringUtf8() + "="
+                        + kv.getValue().toStringUtf8().trim())
+                .toList();
     }
 
-    private long count(String key, String end) throws IOException {
-        var query = RangeQuery.between(
-                Machine.bytes(key).toByteArray(), Machine.bytes(end).toByteArray());
-        return machine.state.store().range(query.countOnly()) instanceof Outcome.Done(var found) ? found.count() : -1;
-    }
-
-    @Test
-    void theChangesAreMadeThoughTheAnswerIsNot() throws IOException {
-        var request = TxnRequest.newBuilder()
-                .addSuccess(op(all()))
-                .addSuccess(op(put("x", "1")))
-                .addSuccess(op(all()))
-                .addSuccess(op(put("y", "1")));
-        assertThat(txn(request, KEYS)).isEqualTo(new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE));
-        assertThat(count("x", "z")).isEqualTo(2);
-        assertThat(txn(request, 2 * KEYS)).isInstanceOf(Outcome.Done.class);
-    }
-
-    @Test
-    void whatWasDeletedOrOverwrittenCountsToo() throws IOException {
-        var request = TxnRequest.newBuilder()
-                .addSuccess(op(put("k0", "").setPrevKv(true)))
-                .addSuccess(op(delete("k1", "k9").setPrevKv(true)));
-        assertThat(txn(request, 5)).isEqualTo(new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE));
-        assertThat(count("k", "l")).isEqualTo(2);
-    }
-
-    @Test
-    void aDeletionIsMadeThoughWhatItDeletedIsNotTold() throws IOException {
-        var txnApplier = new TxnApplier(machine.state.leases(), roomFor(1), _ -> false);
-        var txn = machine.state.store().begin();
-        assertThat(txnApplier.delete(txn, delete("k0", "k3").setPrevKv(true).build()))
-                .isInstanceOfSatisfying(
-                        Outcome.Done.class,
-                        done -> assertThat(((DeleteRangeResponse) done.value()).getPrevKvsCount())
-                                .isEqualTo(3));
-        assertThat(txnApplier.delete(txn, delete("k3", "k8").setPrevKv(true).build()))
-                .isEqualTo(new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE));
-        txn.end();
-        assertThat(count("k", "l")).isEqualTo(2);
-    }
-
-    @Test
-    void comparingTakesNoRoom() throws IOException {
-        var request = TxnRequest.newBuilder()
-                .addCompare(compare("k", CompareTarget.VERSION, CompareResult.EQUAL)
-                        .setRangeEnd(Machine.bytes("l"))
-                        .setVersion(1))
-                .addSuccess(op(put("x", "1")));
-        assertThat(txn(request, 0))
-                .isInstanceOfSatisfying(
-                        Outcome.Done.class,
-                        done -> assertThat(((TxnResponse) done.value()).getSucceeded())
-                                .isTrue());
-    }
-
-    @Test
-    void readsAloneAreRefused() throws IOException {
-        var request = TxnRequest.newBuilder().addSuccess(op(all())).build();
-        var view = machine.state.store().view();
-        assertThat(new TxnApplier(machine.state.leases(), roomFor(KEYS), _ -> false).read(view, request))
-                .isInstanceOf(Outcome.Done.class);
-        assertThat(new TxnApplier(machine.state.leases(), roomFor(KEYS / 2), _ -> false).read(view, request))
-                .isEqualTo(new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE));
-    }
-
-    @Test
-    void anAnswerIsNoLongerThanAMessageCanBe() {
-        var kv = KeyValue.put(new byte[1], 1, 1, 1, new byte[64 << 20], 0);
-        try (var reservation = new ResponseMemoryBudget(Long.MAX_VALUE).share(1)) {
-            assertThat(IntStream.range(0, 40)
-                            .takeWhile(_ -> reservation.admits(kv))
-                            .count())
-                    .isEqualTo(30);
-            assertThat(reservation.isExceeded()).isTrue();
+    /// Overwrites all keys, and removes their history from the backend and the index.
+    private void overwriteAndCompact() throws IOException {
+        for (int i = 0; i < KEYS; i++) {
+            machine.outcome(ask(put("k" + i, "later")));
         }
+        var compaction = ((ApplyResult.Compacting) machine.entry(compact(machine.revision()))).physicalHalf();
+        var store = machine.state.store();
+        do {
+            machine.state.backend().commit();
+            while (store.maintain()) {
+                store.tidy();
+            }
+        } while (compaction.step());
+        store.tidy();
+    }
+
+    @Test
+    void eachDeferredReadSeesTheChangesBeforeItAndNoLaterOnes() throws IOException {
+        machine.state.backend().commit();
+        machine.state.store().tidy();
+        var nested = TxnRequest.newBuilder()
+                .addSuccess(op(delete("k1", "k3").setPrevKv(true)))
+                .addSuccess(
+                        op(all().setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(2)));
+        var request = TxnRequest.newBuilder()
+                .addSuccess(op(all()))
+                .addSuccess(op(put("k0", "new" + PADDING).setPrevKv(true)))
+                .addSuccess(op(all()))
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                .addSuccess(op(put("k5", "small")))
+                .addSuccess(op(range("k5")))
+                .addSuccess(op(all().setRevision(3)));
+        var deferred = deferred(machine.outcome(ask(request)));
+        assertThat(deferred.message().getSerializedSize()).isLessThan(1_000);
+        overwriteAndCompact();
+
+        var response = (TxnResponse) deferred.readAll();
+        assertThat(texts(response.getResponses(0).getResponseRange().getKvsList()))
+                .containsExactly("k0=old", "k1=old", "k2=old", "k3=old", "k4=old");
+        assertThat(texts(List.of(response.getResponses(1).getResponsePut().getPrevKv())))
+                .containsExactly("k0=old");
+        assertThat(texts(response.getResponses(2).getResponseRange().getKvsList()))
+                .containsExactly("k0=new", "k1=old", "k2=old", "k3=old", "k4=old");
+        var inner = response.getResponses(3).getResponseTxn();
+        assertThat(texts(inner.getResponses(0).getResponseDeleteRange().getPrevKvsList()))
+                .containsExactly("k1=old", "k2=old");
+        var last = inner.getResponses(1).getResponseRange();
+        assertThat(texts(last.getKvsList())).containsExactly("k4=old", "k3=old");
+        assertThat(last.getMore()).isTrue();
+        assertThat(last.getCount()).isEqualTo(3);
+        assertThat(texts(response.getResponses(5).getResponseRange().getKvsList()))
+                .containsExactly("k5=small");
+        assertThat(texts(response.getResponses(6).getResponseRange().getKvsList()))
+                .containsExactly("k0=old", "k1=old");
+        assertThat(machine.state.backend().transactions()).isZero();
+    }
+
+    @Test
+    void thePreviousValuesOfADeleteAreDeferred() throws IOException {
+        var deferred = deferred(machine.outcome(ask(delete("k3", "l").setPrevKv(true))));
+        overwriteAndCompact();
+
+        var response = (DeleteRangeResponse) deferred.readAll();
+        assertThat(response.getDeleted()).isEqualTo(2);
+        assertThat(texts(response.getPrevKvsList())).containsExactly("k3=old", "k4=old");
+    }
+
+    @Test
+    void theReadsOfAReadOnlyTransactionAreDeferred() throws IOException {
+        var request = TxnRequest.newBuilder().addSuccess(op(range("k1"))).addSuccess(op(range("k2")));
+        var deferred = deferred(machine.state.read(request.build()));
+        overwriteAndCompact();
+
+        assertThat(((TxnResponse) deferred.readAll()).getResponsesList())
+                .flatExtracting(op -> texts(op.getResponseRange().getKvsList()))
+                .containsExactly("k1=old", "k2=old");
+    }
+
+    @Test
+    void manySmallReadsAreDeferredOnceTheirTotalIsLarge() throws IOException {
+        machine.outcome(ask(put("a", "v".repeat(100_000))));
+        var request = TxnRequest.newBuilder().addSuccess(op(put("b", "")));
+        for (int i = 0; i < 4; i++) {
+            request.addSuccess(op(range("a")));
+        }
+        var deferred = deferred(machine.outcome(ask(request)));
+        deferred.cursor().close();
+
+        assertThat(deferred.operations()).containsExactly(3, 4);
+        assertThat(machine.state.backend().transactions()).isZero();
+    }
+
+    @Test
+    void withoutAWaitingClientTheChangesAreMadeAndNothingIsRead() throws IOException {
+        machine.outcome(ask(put("a", "small")));
+        machine.state.respondTo(_ -> false);
+        var request = TxnRequest.newBuilder()
+                .addSuccess(op(range("a")))
+                .addSuccess(op(delete("k", "l").setPrevKv(true)));
+
+        var response = (TxnResponse) ((Outcome.Done<?>) machine.outcome(ask(request))).value();
+
+        assertThat(response.getResponses(0).getResponseRange().getKvsList()).isEmpty();
+        assertThat(response.getResponses(1).getResponseDeleteRange().getDeleted())
+                .isEqualTo(KEYS);
+        assertThat(machine.state.backend().transactions()).isZero();
     }
 }

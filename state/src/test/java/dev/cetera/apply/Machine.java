@@ -86,6 +86,7 @@ final class Machine {
                         IndexSettings.beside(backend),
                         told::add)
                 .machine();
+        state.respondTo(_ -> true);
         index = state.backend().consistentIndex();
     }
 
@@ -116,7 +117,7 @@ final class Machine {
         return state.apply(new Entry(1, ++index, EntryType.NORMAL, data), 0, 0);
     }
 
-    Outcome<? extends Message> outcome(InternalRaftRequest.Builder request) throws IOException {
+    Outcome<?> outcome(InternalRaftRequest.Builder request) throws IOException {
         return switch (entry(request)) {
             case ApplyResult.Request(long id, var outcome, boolean _) when id == 77 -> outcome;
             case ApplyResult.Compacting(long id, var outcome, var _, boolean _) when id == 77 -> outcome;
@@ -127,14 +128,14 @@ final class Machine {
     }
 
     <T extends Message> T done(InternalRaftRequest.Builder request, Class<T> type) throws IOException {
-        if (outcome(request) instanceof Outcome.Done<? extends Message>(var response)) {
-            return type.cast(response);
+        if (outcome(request) instanceof Outcome.Done<?>(var response)) {
+            return type.cast(response instanceof DeferredResponse deferred ? deferred.readAll() : response);
         }
         throw new AssertionError("refused");
     }
 
     Refusal refused(InternalRaftRequest.Builder request) throws IOException {
-        if (outcome(request) instanceof Outcome.Refused<? extends Message>(var why)) {
+        if (outcome(request) instanceof Outcome.Refused<?>(var why)) {
             return why;
         }
         throw new AssertionError("done");

@@ -284,8 +284,9 @@ class StateMachineTest {
         machine.entry(compact(machine.revision()));
         var request = txn().addCompare(compare("a", CompareTarget.CREATE, CompareResult.GREATER))
                 .build();
-        var txnApplier = new TxnApplier(machine.state.leases(), new ResponseMemoryBudget(0), _ -> false);
-        assertThat(txnApplier.read(before, request)).isEqualTo(new Outcome.Refused<>(Refusal.COMPACTED));
+        var txnApplier = new TxnApplier(machine.state.leases(), _ -> false);
+        var reads = new ResponseReads(machine.state.store(), true, 0);
+        assertThat(txnApplier.read(before, request, reads)).isEqualTo(new Outcome.Refused<>(Refusal.COMPACTED));
         assertThat(machine.state.read(request))
                 .isInstanceOfSatisfying(
                         Outcome.Done.class,
@@ -354,7 +355,7 @@ class StateMachineTest {
     }
 
     private boolean succeeds(TxnRequest.Builder txn) throws IOException {
-        if (machine.state.read(txn.build()) instanceof Outcome.Done<TxnResponse>(var response)) {
+        if (machine.state.read(txn.build()) instanceof Outcome.Done<?>(TxnResponse response)) {
             return response.getSucceeded();
         }
         throw new AssertionError("refused");
@@ -477,14 +478,12 @@ class StateMachineTest {
     }
 
     @Test
-    void whatExceedsTheQuotaIsToldOfThoughItCannotBeAnswered() throws IOException {
+    void aRequestOverTheQuotaLeavesNoDeferredReadOpen() throws IOException {
         var small = new Machine(new FakeDisk(1), 1);
         small.entry(ask(put("a", "x".repeat(1 << 20))));
-        for (long some = 1L << 40; some > 0; some /= 2) {
-            boolean _ = small.state.room().tryTake(some); // in the end all that there is
-        }
         assertThat(small.entry(ask(txn().addSuccess(op(put("a", "y").setPrevKv(true))))))
                 .isEqualTo(new ApplyResult.Request(77, new Outcome.Refused<>(Refusal.NO_SPACE), true));
+        assertThat(small.state.backend().transactions()).isZero();
     }
 
     // ---- replay ----

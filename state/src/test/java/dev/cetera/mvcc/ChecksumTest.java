@@ -43,7 +43,7 @@ class ChecksumTest {
         assertThat(fixture.range(RangeQuery.one(key(41))).count()).isOne();
         for (var read : List.<ThrowingCallable>of(
                 () -> store.range(RangeQuery.one(key(40))),
-                () -> store.list(ALL, RangeCursor.Shape.AS_STORED, Long.MAX_VALUE),
+                () -> Cursors.measured(store, RangeSpec.of(ALL), Long.MAX_VALUE, 0),
                 () -> store.begin().get(key(40)),
                 () -> store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)),
                 () -> store.hashKv(0),

@@ -326,9 +326,11 @@ class StoreModelTest {
         private void checkListing(RangeQuery query) throws IOException {
             var keep = random.nextInt(400) - 1;
             var odd = random.nextInt(3) == 0;
-            RangeCursor.Shape shape =
-                    odd ? kv -> kv.version() % 2 == 1 ? kv.withoutValue() : null : RangeCursor.Shape.AS_STORED;
-            switch (store.list(query, shape, keep)) {
+            var targets = RangeSpec.Target.values();
+            var target = random.nextBoolean() ? RangeSpec.Target.KEY : targets[random.nextInt(targets.length)];
+            var order = new RangeSpec.Order(target, random.nextBoolean(), Long.MAX_VALUE);
+            var spec = new RangeSpec(query, order, odd ? version -> version.version() % 2 == 1 : null, odd);
+            switch (Cursors.measured(store, spec, keep, random.nextInt(2_000))) {
                 case Outcome.Refused<RangeCursor>(var why) ->
                     assertThat(referenceStore.range(query))
                             .as("%s as a list", query)
@@ -336,14 +338,15 @@ class StoreModelTest {
                 case Outcome.Done<RangeCursor>(var cursor) -> {
                     var all = ((Outcome.Done<RangeResult>) referenceStore.range(query.withLimit(0))).value();
                     var shaped = all.kvs().stream()
-                            .map(shape::of)
-                            .filter(Objects::nonNull)
+                            .filter(kv -> !odd || kv.version() % 2 == 1)
+                            .sorted(Cursors.comparator(order))
+                            .map(kv -> odd ? kv.withoutValue() : kv)
                             .toList();
                     var limited = query.limit() > 0 && query.limit() < shaped.size();
                     var expected = limited ? shaped.subList(0, (int) query.limit()) : shaped;
-                    assertThat(cursor.count()).isEqualTo(all.count());
+                    assertThat(cursor.parts().getFirst().count()).isEqualTo(all.count());
                     assertThat(cursor.revision()).isEqualTo(all.revision());
-                    assertThat(cursor.more()).isEqualTo(limited);
+                    assertThat(cursor.parts().getFirst().more()).isEqualTo(limited);
                     assertThat(cursor.number()).isEqualTo(expected.size());
                     assertThat(cursor.bytes())
                             .isEqualTo(expected.stream()

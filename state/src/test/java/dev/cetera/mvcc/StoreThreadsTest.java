@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.index.IndexLimits;
+import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -80,15 +82,16 @@ class StoreThreadsTest {
         backend.commit();
         store.tidy();
         var reading = new AtomicReference<@Nullable RangeCursor>();
-        RangeCursor.Shape closing = kv -> {
+        Predicate<KeyVersion> closing = _ -> {
             var list = reading.get();
             if (list != null) {
                 assertThat(CompletableFuture.runAsync(list::close)).succeedsWithin(Duration.ofSeconds(20));
                 assertThat(backend.transactions()).as("while it is read").isEqualTo(1);
             }
-            return kv;
+            return true;
         };
-        if (!(store.list(RangeQuery.between(NONE, ALL), closing, 0) instanceof Outcome.Done(var list))) {
+        var spec = new RangeSpec(RangeQuery.between(NONE, ALL), RangeSpec.Order.BY_KEY, closing, false);
+        if (!(Cursors.measured(store, spec, 0, 0) instanceof Outcome.Done(var list))) {
             throw new AssertionError("refused");
         }
         reading.set(list);

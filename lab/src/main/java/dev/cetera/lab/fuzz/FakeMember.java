@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
@@ -11,12 +12,16 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ApplyResult;
-import dev.cetera.apply.RangeExecutor;
+import dev.cetera.apply.DeferredResponse;
+import dev.cetera.apply.RangeRequests;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeBatch;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.RawRangeResponse;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.raft.EntryType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,7 +101,9 @@ final class FakeMember implements InvocationHandler {
         var request = InternalRaftRequest.newBuilder().setID(9);
         switch (fixture == null ? null : arguments[0]) {
             case RangeRequest range -> range(java.util.Objects.requireNonNull(fixture), range, callback);
-            case TxnRequest txn when isReadOnly(txn) -> read(java.util.Objects.requireNonNull(fixture), txn, callback);
+            case TxnRequest txn
+            when isReadOnly(txn) ->
+                complete(java.util.Objects.requireNonNull(fixture).machine().read(txn), callback);
             case TxnRequest txn -> propose(request.setTxn(txn), callback);
             case PutRequest put -> propose(request.setPut(put), callback);
             case DeleteRangeRequest delete -> propose(request.setDeleteRange(delete), callback);
@@ -115,26 +122,27 @@ final class FakeMember implements InvocationHandler {
 
     private static void range(StateMachineFixture fixture, RangeRequest request, Callback<Object> callback)
             throws IOException {
-        try (var reservation = fixture.machine().room().share(1)) {
-            switch (fixture.machine().read(request, reservation)) {
-                case Outcome.Done<RangeExecutor.Ranged>(var found) ->
-                    callback.done(new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count()));
-                case Outcome.Refused<RangeExecutor.Ranged>(var reason) -> callback.refused(reason);
-            }
+        switch (fixture.machine().read(RangeRequests.spec(request))) {
+            case Outcome.Done<RangeBatch.Result>(var found) ->
+                callback.done(new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count()));
+            case Outcome.Refused<RangeBatch.Result>(var reason) -> callback.refused(reason);
         }
     }
 
-    private static void read(StateMachineFixture fixture, TxnRequest request, Callback<Object> callback)
-            throws IOException {
-        switch (fixture.machine().read(request)) {
-            case Outcome.Done<dev.cetera.api.etcdserverpb.TxnResponse>(var found) -> callback.done(found);
-            case Outcome.Refused<dev.cetera.api.etcdserverpb.TxnResponse>(var reason) -> callback.refused(reason);
+    private static void complete(Outcome<?> outcome, Callback<Object> callback) throws IOException {
+        switch (outcome) {
+            case Outcome.Done<?>(DeferredResponse deferred) ->
+                callback.done(StreamedResponse.complete(deferred.readAll()));
+            case Outcome.Done<?>(TxnResponse txn) -> callback.done(StreamedResponse.complete(txn));
+            case Outcome.Done<?>(DeleteRangeResponse delete) -> callback.done(StreamedResponse.complete(delete));
+            case Outcome.Done<?>(var response) -> callback.done(response);
+            case Outcome.Refused<?>(var reason) -> callback.refused(reason);
         }
     }
 
     /// Applies a request. Every member must be able to apply whatever passed validation, so an error here would
     /// stop a whole cluster.
-    private void propose(InternalRaftRequest.Builder request, Callback<Object> callback) {
+    private void propose(InternalRaftRequest.Builder request, Callback<Object> callback) throws IOException {
         ApplyResult applied;
         try {
             applied = java.util.Objects.requireNonNull(stateMachineFixture)
@@ -149,10 +157,7 @@ final class FakeMember implements InvocationHandler {
             case ApplyResult.Account it -> it.outcome();
             default -> throw new AssertionError("a request was applied as " + applied);
         };
-        switch (outcome) {
-            case Outcome.Done<?>(var response) -> callback.done(response);
-            case Outcome.Refused<?>(var reason) -> callback.refused(reason);
-        }
+        complete(outcome, callback);
     }
 
     @Override

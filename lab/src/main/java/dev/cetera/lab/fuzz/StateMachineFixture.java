@@ -57,6 +57,7 @@ final class StateMachineFixture implements Closeable {
             members.load();
             var opened =
                     StateMachine.open(backend, v2Store, members, MIN_TTL_SECONDS, QUOTA, RELEASE, CREDENTIALS, _ -> {});
+            opened.machine().respondTo(_ -> true);
             done = true;
             return opened.machine();
         } finally {

@@ -31,6 +31,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
+import dev.cetera.mvcc.RangeSpec;
 import dev.cetera.mvcc.View;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.Entry;
@@ -813,9 +814,15 @@ final class ReferenceLog {
                 List.copyOf(model.at(revision).values()),
                 found);
         long bytes = found.kvs().stream().mapToLong(kv -> kv.listedBytes()).sum();
-        var listed = host.engine().machine().store().list(query, RangeCursor.Shape.AS_STORED, Long.MAX_VALUE);
+        var opened = RangeCursor.open(host.engine().machine().store(), RangeSpec.of(query));
+        if (!(opened instanceof Outcome.Done<RangeCursor>(var list))) {
+            throw broken(host + " can't list revision " + revision + ": " + opened);
+        }
+        try (list) {
+            list.measure(0, 0, () -> {});
+        }
         check(
-                listed instanceof Outcome.Done<RangeCursor>(var list) && list.bytes() == bytes,
+                list.bytes() == bytes,
                 () -> host + " at revision " + revision + ": its index does not know that the keys have " + bytes
                         + " bytes");
     }

@@ -111,9 +111,10 @@ record SimLimits(
                 // An etcd leader does not delay snapshots for a compaction, so members must handle half-compacted ones.
                 random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.compactingNanos() : 0,
                 new StateLimits(
-                        store,
-                        leases.withCheckpointSeconds(1),
-                        random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : 300));
+                                store,
+                                leases.withCheckpointSeconds(1),
+                                random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : random.nextInt(300))
+                        .withSortBytes(random.nextBoolean() ? Long.MAX_VALUE : 100 + random.nextInt(500)));
     }
 
     /// Creates an empty backend with small pages, as an interrupted first start on a system with that page size

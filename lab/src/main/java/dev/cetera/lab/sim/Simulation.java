@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.apply.DeferredResponse;
 import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
@@ -24,6 +25,7 @@ import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -399,8 +401,10 @@ public final class Simulation {
         pending.add(one);
         member.proposer().propose(request, new Callback<>() {
             @Override
-            public void done(Outcome<? extends Message> outcome) {
-                acknowledge(one, outcome);
+            public void done(Outcome<?> outcome) {
+                acknowledge(
+                        one,
+                        outcome instanceof Outcome.Done<?>(DeferredResponse deferred) ? readAll(deferred) : outcome);
             }
 
             @Override
@@ -413,8 +417,16 @@ public final class Simulation {
         });
     }
 
+    private static Outcome<?> readAll(DeferredResponse deferred) {
+        try {
+            return new Outcome.Done<>(deferred.readAll());
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
     /// Checks a response, which implies that this request and all earlier ones were applied.
-    private void acknowledge(Pending one, Outcome<? extends Message> outcome) {
+    private void acknowledge(Pending one, Outcome<?> outcome) {
         if (one.expected == null) {
             for (var earlier : pending) {
                 if (earlier.expected == null) {

@@ -112,7 +112,6 @@ class HeapPlanInteropTest {
         }
         fillWatchers();
         fillStreams();
-        fillResponses();
         fillChunks();
         for (int i = 0; i < LARGE_KEYS; i++) {
             putLarge(i);
@@ -222,20 +221,6 @@ class HeapPlanInteropTest {
             }
         }
         cluster.eventually("streams are refused", () -> scrape().refusals("streams") > 0);
-    }
-
-    /// Sends one transaction at a time, so that unread responses cause the refusal, and not concurrent ones.
-    private void fillResponses() throws InterruptedException {
-        var channel = connect();
-        var txn = TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestRange(largeRange()))
-                .build();
-        int sent = 0;
-        while (!errors.contains(Refusal.ANSWER_TOO_LARGE.text())) {
-            assertThat(sent++).as("unread responses").isLessThan(16);
-            sendWithoutReading(channel, KVGrpc.getTxnMethod(), txn);
-        }
-        assertThat(sent).isGreaterThan(4);
     }
 
     /// Uses a connection for each range, because a connection that is not read holds only one chunk.

@@ -1,8 +1,8 @@
 package dev.cetera.node.apply;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.DeferredResponse;
 import dev.cetera.apply.ReleaseSource;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.MemberId;
@@ -87,7 +87,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         void slow();
 
         /// Reports that a v3 request was applied.
-        void requestApplied(String operation, @Nullable Outcome<? extends Message> outcome, long nanos);
+        void requestApplied(String operation, @Nullable Outcome<?> outcome, long nanos);
 
         /// Reports that the key index was compacted.
         void indexCompacted(long revision, long nanos);
@@ -145,7 +145,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private static final Log LOG = Log.of("etcdserver");
 
     private final StateMachine machine;
-    private final PendingProposals<Outcome<? extends Message>> proposals;
+    private final PendingProposals<Outcome<?>> proposals;
     private final PendingProposals<V2Outcome> v2Proposals;
     private final MemoryAlarm memoryAlarm;
     private final Effects effects;
@@ -235,6 +235,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.hasDiverged = hasDiverged;
         this.backpressure = backpressure;
         this.progress = progressOf(machine);
+        machine.respondTo(proposals::isWaiting);
         machine.onSpill(this::spilling);
     }
 
@@ -532,10 +533,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    private void respond(long id, Outcome<? extends Message> outcome) {
+    private void respond(long id, Outcome<?> outcome) {
         var waiting = proposals.take(id);
         if (waiting != null) {
             waiting.done(outcome);
+        } else if (outcome instanceof Outcome.Done<?>(DeferredResponse unwanted)) {
+            unwanted.cursor().close();
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.cetera.node.apply;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.Outcome;
@@ -12,7 +11,7 @@ final class AuthLogger {
 
     private AuthLogger() {}
 
-    static void applied(InternalRaftRequest request, Outcome<? extends Message> outcome) {
+    static void applied(InternalRaftRequest request, Outcome<?> outcome) {
         var line = outcome instanceof Outcome.Done ? line(request) : null;
         if (line != null) {
             LOG.notice(line);

@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.DeferredResponse;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
@@ -16,10 +17,12 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.RequestFormatter;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +53,7 @@ public final class SlowRequestLogger {
         }
     }
 
-    static @Nullable Outcome<? extends Message> outcome(ApplyResult applied) {
+    static @Nullable Outcome<?> outcome(ApplyResult applied) {
         return switch (applied) {
             case ApplyResult.Request request -> request.outcome();
             case ApplyResult.Account account -> account.outcome();
@@ -69,7 +72,7 @@ public final class SlowRequestLogger {
 
     /// Returns the error of a request that failed at apply time, or null if it did not fail.
     static @Nullable Refusal refusal(ApplyResult applied) {
-        return outcome(applied) instanceof Outcome.Refused<? extends Message>(var why) ? why : null;
+        return outcome(applied) instanceof Outcome.Refused<?>(var why) ? why : null;
     }
 
     static void logFailedApply(long tookNanos, Entry entry, Refusal why) throws IOException {
@@ -87,11 +90,19 @@ public final class SlowRequestLogger {
         warn("read-only range ", RequestFormatter.of(request), ERROR + why.text(), tookNanos);
     }
 
-    public void tellOfSlowTxn(long tookNanos, TxnRequest request, TxnResponse response) {
-        var counts = response.getResponsesList().stream()
-                .map(one -> "range_response_count:" + one.getResponseRange().getKvsCount())
+    public void tellOfSlowTxn(long tookNanos, TxnRequest request, StreamedResponse<TxnResponse> response) {
+        var kvs = response.message().getResponsesList().stream()
+                .mapToLong(one -> one.getResponseRange().getKvsCount())
+                .toArray();
+        long size = response.message().getSerializedSize();
+        for (var gap : response.outline().gaps()) {
+            kvs[gap.operation()] += gap.number();
+            size += gap.bytes();
+        }
+        var counts = Arrays.stream(kvs)
+                .mapToObj(number -> "range_response_count:" + number)
                 .collect(Collectors.joining(" "));
-        var result = "responses:<" + counts + "> size:" + response.getSerializedSize();
+        var result = "responses:<" + counts + "> size:" + size;
         warn("read-only range ", RequestFormatter.of(request), result, tookNanos);
     }
 
@@ -128,10 +139,12 @@ public final class SlowRequestLogger {
         return "range_response_count:" + found.number() + " size:" + (kvs + others.getSerializedSize());
     }
 
-    private static String result(Outcome<? extends Message> outcome) {
+    private static String result(Outcome<?> outcome) {
         return switch (outcome) {
-            case Outcome.Done<? extends Message>(var response) -> "size:" + response.getSerializedSize();
-            case Outcome.Refused<? extends Message>(var why) -> ERROR + why.text();
+            case Outcome.Done<?>(DeferredResponse deferred) ->
+                "size:" + deferred.message().getSerializedSize();
+            case Outcome.Done<?>(var response) -> "size:" + ((Message) response).getSerializedSize();
+            case Outcome.Refused<?>(var why) -> ERROR + why.text();
         };
     }
 }

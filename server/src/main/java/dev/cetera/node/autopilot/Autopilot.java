@@ -1,6 +1,5 @@
 package dev.cetera.node.autopilot;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
@@ -211,7 +210,6 @@ public final class Autopilot {
                         .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                         .setMemberID(alarm.getMemberID())
                         .setAlarm(alarm.getAlarm()));
-        return CompletableFutures.<Outcome<? extends Message>>of(
-                callback -> engine.proposer().propose(request, callback));
+        return CompletableFutures.<Outcome<?>>of(callback -> engine.proposer().propose(request, callback));
     }
 }

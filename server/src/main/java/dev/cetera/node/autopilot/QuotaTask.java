@@ -1,6 +1,5 @@
 package dev.cetera.node.autopilot;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
@@ -112,8 +111,7 @@ final class QuotaTask {
                 .setCompaction(
                         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
         finish(
-                CompletableFutures.<Outcome<? extends Message>>of(
-                                callback -> engine.proposer().propose(request, callback))
+                CompletableFutures.<Outcome<?>>of(callback -> engine.proposer().propose(request, callback))
                         .thenAccept(outcome -> {
                             if (outcome instanceof Outcome.Refused<?>(var why) && why != Refusal.COMPACTED) {
                                 throw new IllegalStateException(why.text());

@@ -1,6 +1,5 @@
 package dev.cetera.node.engine;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.apply.StateMachine;
@@ -128,11 +127,11 @@ final class ApplyEffects implements Applier.Effects {
     }
 
     @Override
-    public void requestApplied(String operation, @Nullable Outcome<? extends Message> outcome, long nanos) {
+    public void requestApplied(String operation, @Nullable Outcome<?> outcome, long nanos) {
         nodeMetrics.requestApplied(operation, !(outcome instanceof Outcome.Refused), nanos);
-        if (outcome instanceof Outcome.Done<? extends Message>(LeaseGrantResponse granted)) {
+        if (outcome instanceof Outcome.Done<?>(LeaseGrantResponse granted)) {
             nodeMetrics.leaseGranted(granted.getTTL());
-        } else if (outcome instanceof Outcome.Done<? extends Message>(LeaseRevokeResponse _)) {
+        } else if (outcome instanceof Outcome.Done<?>(LeaseRevokeResponse _)) {
             nodeMetrics.leaseRevoked();
         }
     }

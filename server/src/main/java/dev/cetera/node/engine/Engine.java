@@ -18,6 +18,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Progress;
+import dev.cetera.node.SortMemory;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.ApplyBackpressure;
 import dev.cetera.node.apply.Committer;
@@ -118,6 +119,7 @@ public final class Engine implements RaftReceiver {
     private final Proposer proposer;
     private final TimeoutClassifier timeoutClassifier;
     private final LeaderTransfers transfers;
+    private final SortMemory sortMemory;
     private final BackgroundTasks backgroundTasks;
     private final RemovalHandler removalHandler;
     private final PendingSnapshots pendingSnapshots = new PendingSnapshots();
@@ -214,6 +216,8 @@ public final class Engine implements RaftReceiver {
         this.timeoutClassifier =
                 new TimeoutClassifier(memberId, transport, members::now, this::status, config.electionNanos());
         this.transfers = new LeaderTransfers(time, config.requestTimeoutNanos());
+        this.sortMemory = new SortMemory(
+                machine.room(), environment.sizes().state().sortBytes(), time, config.requestTimeoutNanos());
         this.backgroundTasks = new BackgroundTasks(
                 config,
                 memberId,
@@ -543,6 +547,10 @@ public final class Engine implements RaftReceiver {
         machine.room().join(pool);
     }
 
+    public SortMemory sortMemory() {
+        return sortMemory;
+    }
+
     public NoLeaderNotifier leaderLoss() {
         return backgroundTasks.leaderLoss();
     }
@@ -781,6 +789,7 @@ public final class Engine implements RaftReceiver {
         proposer.expire(now, timeoutClassifier::why, nodeMetrics::proposalFailed);
         reads.expire(now);
         transfers.expire(now);
+        sortMemory.serve();
         tokenProvider.sweep();
         if (readiness.takeRetry(walEffects.newestSnapshot().index(), now)) {
             loops.apply(new Applier.Task.RetrySnapshot());
@@ -830,6 +839,7 @@ public final class Engine implements RaftReceiver {
         reads.close();
         backgroundTasks.close();
         transfers.close();
+        sortMemory.close();
     }
 
     /// Commits pending changes and closes the files. The loops must have stopped. Writes nothing after a fatal error.

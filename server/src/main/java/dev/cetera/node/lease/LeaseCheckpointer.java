@@ -1,7 +1,6 @@
 package dev.cetera.node.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
@@ -91,7 +90,7 @@ public final class LeaseCheckpointer {
             long round = lessor.checkpointRound();
             propose(cleared, inTerm, new Callback<>() {
                 @Override
-                public void done(Outcome<? extends Message> outcome) {
+                public void done(Outcome<?> outcome) {
                     lessor.checkpointCleared(lease, round);
                     completion.complete(() -> renewal.done(ttlSeconds));
                 }
@@ -110,8 +109,7 @@ public final class LeaseCheckpointer {
         return Feature.LEASE_CHECKPOINTS.in(members.get().version());
     }
 
-    private void propose(
-            List<LeaseCheckpoint> checkpoints, long inTerm, Callback<Outcome<? extends Message>> callback) {
+    private void propose(List<LeaseCheckpoint> checkpoints, long inTerm, Callback<Outcome<?>> callback) {
         var request = LeaseCheckpointRequest.newBuilder().addAllCheckpoints(checkpoints);
         proposer.proposeInternal(InternalRaftRequest.newBuilder().setLeaseCheckpoint(request), inTerm, callback);
     }

@@ -1,6 +1,5 @@
 package dev.cetera.node.lease;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -88,8 +87,8 @@ public final class LeaseExpiry {
                 .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease));
         proposer.propose(request, inTerm, new Callback<>() {
             @Override
-            public void done(Outcome<? extends Message> outcome) {
-                if (outcome instanceof Outcome.Refused<? extends Message>(var why) && why != Refusal.LEASE_NOT_FOUND) {
+            public void done(Outcome<?> outcome) {
+                if (outcome instanceof Outcome.Refused<?>(var why) && why != Refusal.LEASE_NOT_FOUND) {
                     // Authentication was enabled in the meantime. The next check proposes the revocation as root.
                     refused(why);
                     return;

@@ -67,6 +67,10 @@ public final class PendingProposals<T> {
         return closed && take(id) != null ? Refusal.STOPPED : null;
     }
 
+    public boolean isWaiting(long id) {
+        return waiting.containsKey(id);
+    }
+
     public int size() {
         return count.get();
     }

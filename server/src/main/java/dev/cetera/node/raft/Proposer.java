@@ -1,6 +1,5 @@
 package dev.cetera.node.raft;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmType;
@@ -48,7 +47,7 @@ public final class Proposer {
     private final GrowthAdmission growth;
     private final RefusalLog backlogRefusals;
     private final SyncHistory syncs = new SyncHistory();
-    private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
+    private final PendingProposals<Outcome<?>> requests = new PendingProposals<>();
     private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>(requests);
     private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
 
@@ -96,7 +95,7 @@ public final class Proposer {
     }
 
     /// Returns the clients that wait for a v3 request.
-    public PendingProposals<Outcome<? extends Message>> requests() {
+    public PendingProposals<Outcome<?>> requests() {
         return requests;
     }
 
@@ -112,29 +111,24 @@ public final class Proposer {
 
     /// Proposes a request as the member itself. Completes when the request is applied locally, is rejected, or
     /// times out.
-    public void propose(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
+    public void propose(InternalRaftRequest.Builder request, Callback<Outcome<?>> callback) {
         propose(request, 0, callback);
     }
 
     /// Proposes a request as the member itself, optionally bound to a term.
     ///
     /// @param inTerm the term that this member must lead when raft receives the request; 0 for any leader
-    public void propose(
-            InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
+    public void propose(InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<?>> callback) {
         propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, callback);
     }
 
     /// Proposes a request on behalf of a user.
-    public void propose(
-            InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<? extends Message>> callback) {
+    public void propose(InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<?>> callback) {
         propose(request, authInfo, 0, callback);
     }
 
     private void propose(
-            InternalRaftRequest.Builder request,
-            AuthInfo authInfo,
-            long inTerm,
-            Callback<Outcome<? extends Message>> callback) {
+            InternalRaftRequest.Builder request, AuthInfo authInfo, long inTerm, Callback<Outcome<?>> callback) {
         var unsupported = new Capabilities(usableVersion.get()).refuses(request);
         if (unsupported != null) {
             callback.refused(unsupported);
@@ -174,15 +168,14 @@ public final class Proposer {
     }
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
-    public void proposeInternal(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
+    public void proposeInternal(InternalRaftRequest.Builder request, Callback<Outcome<?>> callback) {
         proposeInternal(request, 0, callback);
     }
 
     /// Proposes an internal request, optionally bound to a term.
     ///
     /// @param inTerm the term that this member must lead when raft receives the request; 0 for any leader
-    public void proposeInternal(
-            InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
+    public void proposeInternal(InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<?>> callback) {
         long id = ids.next();
         request.setHeader(RequestHeader.newBuilder().setID(id));
         Members.addV2Form(request, machine.members().now().version());
@@ -343,7 +336,7 @@ public final class Proposer {
                 .setMemberID(memberId);
         propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
-            public void done(Outcome<? extends Message> outcome) {
+            public void done(Outcome<?> outcome) {
                 then.run();
             }
 

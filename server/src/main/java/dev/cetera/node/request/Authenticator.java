@@ -1,6 +1,5 @@
 package dev.cetera.node.request;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
@@ -161,13 +160,13 @@ final class Authenticator {
                         AuthInfo.NOBODY,
                         Callback.onTheWayTo(callback, outcome -> {
                             switch (outcome) {
-                                case Outcome.Done<? extends Message>(var response) -> {
+                                case Outcome.Done<?>(var response) -> {
                                     var token = newToken.signed().isEmpty()
                                             ? toPeerFormat(((AuthenticateResponse) response).getToken())
                                             : newToken.signed();
                                     respond(request, authSnapshot, token, tries, callback);
                                 }
-                                case Outcome.Refused<? extends Message>(var why) -> callback.refused(why);
+                                case Outcome.Refused<?>(var why) -> callback.refused(why);
                             }
                         }));
     }

@@ -1,6 +1,7 @@
 package dev.cetera.node.request;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
@@ -12,22 +13,23 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.RangeExecutor;
+import dev.cetera.apply.DeferredResponse;
+import dev.cetera.apply.RangeRequests;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthSnapshot;
-import dev.cetera.heap.HeapPlan;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeBatch;
 import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.RawRangeResponse;
-import dev.cetera.node.StreamedRange;
+import dev.cetera.node.SortMemory;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.spi.NodeMetrics;
 import java.io.IOException;
-import java.util.List;
 import java.util.stream.Stream;
 
 /// Handles key-value reads and writes. Thread-safe.
@@ -41,12 +43,14 @@ final class KeyRequests {
     private final Store store;
     private final RaftRequests requests;
     private final BlockingExecutor work;
+    private final CursorResponses responses;
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
     private final SlowRequestLogger slowRequests;
 
     KeyRequests(
             StateMachine machine,
+            SortMemory sortMemory,
             RaftRequests requests,
             BlockingExecutor work,
             TimeSource time,
@@ -56,6 +60,8 @@ final class KeyRequests {
         this.store = machine.store();
         this.requests = requests;
         this.work = work;
+        this.responses =
+                new CursorResponses(sortMemory, work, time, store.limits().listedBytes());
         this.time = time;
         this.nodeMetrics = nodeMetrics;
         this.slowRequests = slowRequests;
@@ -125,8 +131,7 @@ final class KeyRequests {
         if (request.getRevision() > 0) {
             return true; // counting the keys at a past revision may scan the whole range
         }
-        long maxKeys = RangeExecutor.mostRead(request);
-        return !request.getCountOnly() && (maxKeys == 0 || maxKeys > MAX_INLINE_KEYS);
+        return RangeRequests.spec(request).maxVisited() > MAX_INLINE_KEYS;
     }
 
     private static boolean isList(RangeRequest request) {
@@ -136,80 +141,51 @@ final class KeyRequests {
     private void readNow(
             Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
-        if (isList(request) && RangeExecutor.isInKeyOrder(request)) {
-            list(authorizer, under, request, callback);
+        var spec = RangeRequests.spec(request);
+        if (isList(request)) {
+            switch (RangeCursor.open(store, spec)) {
+                case Outcome.Done<RangeCursor>(var cursor) ->
+                    responses.range(cursor, Callback.onTheWayTo(callback, list -> {
+                        var closing = CursorResponses.onFailure(cursor::close, callback);
+                        authorizer.leave(under, needs -> needs.range(request), closing, list);
+                    }));
+                case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
+            }
             return;
         }
-        var reservation = machine.room().share(1);
-        switch (machine.read(request, reservation)) {
-            case Outcome.Done<RangeExecutor.Ranged>(var found) -> {
-                var held = reservation.isLong() && !found.kvs().isEmpty()
-                        ? timed(new BufferedRange(found.kvs(), reservation))
-                        : null;
-                if (held == null) {
-                    reservation.close();
-                }
-                var list = new RawRangeResponse(
-                        found.revision(), held == null ? found.kvs() : List.of(), held, found.more(), found.count());
-                authorizer.leave(
-                        under,
-                        needs -> needs.range(request),
-                        held == null ? callback : closingOnFailure(callback, held),
-                        list);
+        switch (machine.read(spec)) {
+            case Outcome.Done<RangeBatch.Result>(var found) -> {
+                var response = new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count());
+                authorizer.leave(under, needs -> needs.range(request), callback, response);
             }
-            case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
-                reservation.close();
-                callback.refused(why);
-            }
+            case Outcome.Refused<RangeBatch.Result>(var why) -> callback.refused(why);
         }
     }
 
-    /// Reads a range in key order. A large result is streamed from the store instead of being held in memory.
-    private void list(
-            Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
-            throws IOException {
-        switch (RangeExecutor.list(store, request, store.limits().listedBytes())) {
-            case Outcome.Done<RangeCursor>(var found) -> {
-                var whole = found.whole();
-                var rest = whole == null ? timed(new BackendRange(found, work)) : null;
-                var list = new RawRangeResponse(
-                        found.revision(), whole == null ? List.of() : whole, rest, found.more(), found.count());
-                authorizer.leave(
-                        under,
-                        needs -> needs.range(request),
-                        rest == null ? callback : closingOnFailure(callback, rest),
-                        list);
+    /// Proposes a delete or a transaction.
+    private <M extends Message> void propose(
+            Authorizer authorizer,
+            InternalRaftRequest.Builder change,
+            Class<M> type,
+            Callback<StreamedResponse<M>> callback) {
+        requests.propose(authorizer, change, Object.class, Callback.onTheWayTo(callback, response -> {
+            if (response instanceof DeferredResponse deferred) {
+                responses.write(deferred, type, callback);
+            } else {
+                callback.done(StreamedResponse.complete(type.cast(response)));
             }
-            case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
-        }
+        }));
     }
 
-    private StreamedRange timed(StreamedRange list) {
-        return new DeadlineRange(list, time, time.nanos());
-    }
-
-    private static Callback<RawRangeResponse> closingOnFailure(
-            Callback<RawRangeResponse> callback, StreamedRange rest) {
-        return new Callback<>() {
-            @Override
-            public void done(RawRangeResponse value) {
-                callback.done(value);
-            }
-
-            @Override
-            public void refused(Refusal why) {
-                rest.close();
-                callback.refused(why);
-            }
-        };
-    }
-
-    void deleteRange(Authorizer authorizer, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
+    void deleteRange(
+            Authorizer authorizer,
+            DeleteRangeRequest request,
+            Callback<StreamedResponse<DeleteRangeResponse>> callback) {
         var change = InternalRaftRequest.newBuilder().setDeleteRange(request);
-        requests.propose(authorizer, change, DeleteRangeResponse.class, callback);
+        propose(authorizer, change, DeleteRangeResponse.class, callback);
     }
 
-    void txn(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
+    void txn(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         if (!isReadOnly(request)) {
             change(authorizer, request, callback);
             return;
@@ -226,7 +202,7 @@ final class KeyRequests {
     /// Proposes a write transaction after checking that its ranges' revisions are readable. etcd members without a
     /// waiting client skip a transaction's top-level ranges, so they would apply writes that the other members
     /// reject because of an unreadable revision.
-    private void change(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
+    private void change(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         if (operations(request).allMatch(op -> op.getRequestRange().getRevision() == 0)) {
             propose(authorizer, request, callback);
             return;
@@ -239,7 +215,8 @@ final class KeyRequests {
                         () -> work.later(callback, () -> proposeReadable(authorizer, request, callback))));
     }
 
-    private void proposeReadable(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback)
+    private void proposeReadable(
+            Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback)
             throws IOException {
         var refusal = machine.refusesRanges(request);
         if (refusal == null) {
@@ -249,9 +226,9 @@ final class KeyRequests {
         }
     }
 
-    private void propose(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
+    private void propose(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         var change = InternalRaftRequest.newBuilder().setTxn(withAuthGuard(spelledOut(request)));
-        requests.propose(authorizer, change, TxnResponse.class, callback);
+        propose(authorizer, change, TxnResponse.class, callback);
     }
 
     /// Adds a write that forces an auth revision check. Older releases check no permissions in nested transactions,
@@ -331,7 +308,7 @@ final class KeyRequests {
         return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream());
     }
 
-    private void read(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
+    private void read(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         long startNanos = time.nanos();
         var authSnapshot = authorizer.rights();
         authorizer.enter(
@@ -345,18 +322,22 @@ final class KeyRequests {
             AuthSnapshot under,
             TxnRequest request,
             long startNanos,
-            Callback<TxnResponse> callback)
+            Callback<StreamedResponse<TxnResponse>> callback)
             throws IOException {
-        switch (machine.read(request)) {
-            case Outcome.Done<TxnResponse>(var response) -> {
-                authorizer.leave(under, needs -> needs.txn(request), callback, response);
-                nodeMetrics.transacted(response.getResponsesCount());
-                long slow = slowNanos(startNanos);
-                if (slow > 0) {
-                    slowRequests.tellOfSlowTxn(slow, request, response);
-                }
+        Callback<StreamedResponse<TxnResponse>> respond = Callback.onTheWayTo(callback, response -> {
+            var rest = response.rest();
+            var closing = rest == null ? callback : CursorResponses.onFailure(rest::close, callback);
+            authorizer.leave(under, needs -> needs.txn(request), closing, response);
+            nodeMetrics.transacted(response.message().getResponsesCount());
+            long slow = slowNanos(startNanos);
+            if (slow > 0) {
+                slowRequests.tellOfSlowTxn(slow, request, response);
             }
-            case Outcome.Refused<TxnResponse>(var why) -> callback.refused(why);
+        });
+        switch (machine.read(request)) {
+            case Outcome.Done<?>(DeferredResponse deferred) -> responses.read(deferred, TxnResponse.class, respond);
+            case Outcome.Done<?>(var response) -> respond.done(StreamedResponse.complete((TxnResponse) response));
+            case Outcome.Refused<?>(var why) -> callback.refused(why);
         }
     }
 

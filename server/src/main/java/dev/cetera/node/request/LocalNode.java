@@ -49,7 +49,6 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.auth.Authorization;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.node.BlockingExecutor;
@@ -59,6 +58,7 @@ import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.V2Backend;
 import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.autopilot.Autopilot;
@@ -126,6 +126,7 @@ public final class LocalNode implements Node {
                 new ReleaseRequests(engine, requests),
                 new KeyRequests(
                         engine.machine(),
+                        engine.sortMemory(),
                         requests,
                         work,
                         engine.time(),
@@ -281,11 +282,6 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public ResponseMemoryBudget room() {
-        return engine.machine().room();
-    }
-
-    @Override
     public long slowCallNanos() {
         return engine.slowCallNanos();
     }
@@ -309,12 +305,12 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
+    public void deleteRange(DeleteRangeRequest request, Callback<StreamedResponse<DeleteRangeResponse>> callback) {
         handlers.keys().deleteRange(authorizer, request, callback);
     }
 
     @Override
-    public void txn(TxnRequest request, Callback<TxnResponse> callback) {
+    public void txn(TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         handlers.keys().txn(authorizer, request, callback);
     }
 

@@ -1,6 +1,5 @@
 package dev.cetera.node.request;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.AuthSnapshot;
@@ -31,8 +30,7 @@ final class RaftRequests {
     /// Proposes a request if the caller is authorized.
     ///
     /// @param type the response type
-    <T extends Message> void propose(
-            Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+    <T> void propose(Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
         var operation = Operations.name(request);
         propose(
                 authorizer,
@@ -45,7 +43,7 @@ final class RaftRequests {
                         (success, nanos) -> engine.meters().requestCompleted(operation, success, nanos)));
     }
 
-    private <T extends Message> void propose(
+    private <T> void propose(
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
             Class<T> type,
@@ -75,7 +73,7 @@ final class RaftRequests {
     /// Proposes an authorized request.
     ///
     /// @param authSnapshot the auth state under which the request was authorized
-    private <T extends Message> void proposeUnder(
+    private <T> void proposeUnder(
             AuthSnapshot authSnapshot,
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
@@ -84,10 +82,10 @@ final class RaftRequests {
             Callback<T> callback) {
         engine.proposer().propose(request, authorizer.caller().under(authSnapshot), new Callback<>() {
             @Override
-            public void done(Outcome<? extends Message> outcome) {
+            public void done(Outcome<?> outcome) {
                 switch (outcome) {
-                    case Outcome.Done<? extends Message>(var response) -> callback.done(type.cast(response));
-                    case Outcome.Refused<? extends Message>(var why) -> {
+                    case Outcome.Done<?>(var response) -> callback.done(type.cast(response));
+                    case Outcome.Refused<?>(var why) -> {
                         if (why == Refusal.OLD_AUTH_REVISION && tries > 1) {
                             // The request had no effect. Retry; this succeeds if the caller follows the current auth
                             // revision.

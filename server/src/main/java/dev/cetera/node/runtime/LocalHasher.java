@@ -1,6 +1,5 @@
 package dev.cetera.node.runtime;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmType;
@@ -68,7 +67,7 @@ final class LocalHasher implements CorruptionCheck.LocalState {
                 .setAlarm(AlarmType.CORRUPT);
         engine.proposer().propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
-            public void done(Outcome<? extends Message> outcome) {}
+            public void done(Outcome<?> outcome) {}
 
             @Override
             public void refused(Refusal why) {

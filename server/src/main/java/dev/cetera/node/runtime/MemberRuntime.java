@@ -14,6 +14,7 @@ import dev.cetera.loop.Scheduler;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.Node;
+import dev.cetera.node.SortMemory;
 import dev.cetera.node.bootstrap.HostResolver;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.request.LocalNode;
@@ -215,6 +216,10 @@ public final class MemberRuntime implements AutoCloseable {
     /// Returns the number of writes that were refused because too many others were waiting.
     public long proposalRefusals() {
         return engine.proposalRefusals();
+    }
+
+    public SortMemory sortMemory() {
+        return engine.sortMemory();
     }
 
     /// Returns the metrics that are polled instead of reported through events.

@@ -1,6 +1,5 @@
 package dev.cetera.node.task;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -53,10 +52,10 @@ final class AutoCompaction {
                 .setCompaction(CompactionRequest.newBuilder().setRevision(revision));
         proposer.propose(request, new Callback<>() {
             @Override
-            public void done(Outcome<? extends Message> outcome) {
+            public void done(Outcome<?> outcome) {
                 switch (outcome) {
-                    case Outcome.Done<? extends Message> _ -> succeeded();
-                    case Outcome.Refused<? extends Message>(var why) -> refused(why);
+                    case Outcome.Done<?> _ -> succeeded();
+                    case Outcome.Refused<?>(var why) -> refused(why);
                 }
             }
 

@@ -5,6 +5,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.StageListener;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.ClientConnection;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -121,14 +122,29 @@ public final class ClientRequest {
         return status;
     }
 
-    /// Returns a message, or a [RangeEncoder] for a range; null after an error.
+    /// Returns a message, or a [RangeEncoder] for a range; null after an error. The message lacks the key-values that
+    /// are streamed.
     public @Nullable Object response() {
-        return response;
+        return response instanceof StreamedResponse<?> streamed ? streamed.message() : response;
+    }
+
+    /// Returns the size of the key-values that [#response] lacks in an operation; see
+    /// [dev.cetera.apply.ResponseOutline].
+    public long streamedBytes(int operation) {
+        return response instanceof StreamedResponse<?> streamed ? streamed.missingBytes(operation) : 0;
     }
 
     /// Returns the encoded size of the response, or 0 if that is unknown.
     public long responseBytes() {
+        return encodedSize(response);
+    }
+
+    static long encodedSize(@Nullable Object response) {
         return switch (response) {
+            case StreamedResponse<?> streamed ->
+                streamed.rest() == null
+                        ? streamed.message().getSerializedSize()
+                        : ResponseLayout.of(streamed.outline()).size();
             case RangeEncoder range -> range.size();
             case Message other -> other.getSerializedSize();
             case null, default -> 0;

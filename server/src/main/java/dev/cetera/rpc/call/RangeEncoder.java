@@ -3,6 +3,7 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.CodedOutputStream;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.apply.ResponseOutline;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
@@ -43,6 +44,17 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
     /// Returns this response with the given key-values, once the whole range has been read.
     RangeEncoder with(List<KeyValue> kvs) {
         return new RangeEncoder(header, new RawRangeResponse(answer.revision(), kvs, answer.more(), answer.count()));
+    }
+
+    /// Returns this response without the key-values that have yet to be read.
+    ResponseOutline<RangeResponse> outline(StreamedRange rest) {
+        var message = RangeResponse.newBuilder()
+                .setHeader(header)
+                .setMore(answer.more())
+                .setCount(answer.count())
+                .build();
+        var gap = new ResponseOutline.Gap(0, rest.number(), rest.bytes());
+        return new ResponseOutline<>(message, List.of(gap));
     }
 
     /// Returns the encoded size of the message.

@@ -3,6 +3,7 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.node.Node;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
@@ -44,6 +45,23 @@ public final class ServiceBuilder {
             Parser<Q> parser,
             UnaryHandler.Operation<Q, A> operation) {
         return add(method, answers, new UnaryHandler<>(parser, limit, node, interceptor, operation));
+    }
+
+    /// Adds a unary method whose key-values may be read while the response is sent.
+    public <Q extends Message, A extends Message> ServiceBuilder streamedUnary(
+            MethodDescriptor<Q, A> method, Parser<Q> parser, UnaryHandler.Operation<Q, StreamedResponse<A>> operation) {
+        var marshaller = new MethodDescriptor.Marshaller<StreamedResponse<A>>() {
+            @Override
+            public InputStream stream(StreamedResponse<A> complete) {
+                return method.streamResponse(complete.message());
+            }
+
+            @Override
+            public StreamedResponse<A> parse(InputStream stream) {
+                return StreamedResponse.complete(method.parseResponse(stream));
+            }
+        };
+        return unary(method, marshaller, parser, operation);
     }
 
     public <Q, A> ServiceBuilder stream(MethodDescriptor<Q, A> method, ServerCallHandler<InputStream, A> handler) {

@@ -3,13 +3,12 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
-import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.apply.ResponseOutline;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.StreamedRange;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.ChunkedResponseSink;
-import dev.cetera.rpc.DirectConnection;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.schema.KeyValue;
@@ -19,6 +18,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.io.InputStream;
 import java.util.List;
+import java.util.function.Function;
 
 /// Serves a unary method. Thread-safe.
 ///
@@ -100,25 +100,19 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
         /// Returns the memory that grpc-java needs for a response. Serialization needs the size anyway, so this
         /// adds little cost.
         private static int size(Object response) {
-            int size = response instanceof RangeEncoder reply
-                    ? (int) reply.size()
-                    : ((Message) response).getSerializedSize();
-            return Math.max(LEAST_BYTES, size);
-        }
-
-        /// Returns whether a response is too large for grpc-java to buffer, and must be sent in chunks.
-        /// [dev.cetera.rpc.service.Services] declares the methods that allow this.
-        private boolean needsChunking(Object response, int size) {
-            return (response instanceof TxnResponse || response instanceof DeleteRangeResponse)
-                    && size > Math.max(LEAST_BYTES, node.room().freeBytes());
+            return Math.max(LEAST_BYTES, (int) ClientRequest.encodedSize(response));
         }
 
         @Override
         public void done(A value) {
             memory.release();
-            var rest = value instanceof RangeEncoder reply ? reply.rest() : null;
-            if (rest != null) {
-                sendStreamed((RangeEncoder) value, rest);
+            if (value instanceof RangeEncoder reply && reply.rest() instanceof StreamedRange rest) {
+                sendStreamed(reply.outline(rest), rest, reply::with);
+                return;
+            }
+            if (value instanceof StreamedResponse<?> response && response.rest() instanceof StreamedRange rest) {
+                var outline = response.outline();
+                sendStreamed(outline, rest, kvs -> StreamedResponse.complete(outline.fill(kvs)));
                 return;
             }
             if (call.isCancelled()) {
@@ -129,10 +123,6 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 return;
             }
             int size = size(value);
-            if (needsChunking(value, size) && outlet instanceof DirectConnection && stream != 0) {
-                sendBuffered(value, size, outlet);
-                return;
-            }
             if (size > LEAST_BYTES && value instanceof RangeEncoder && outlet.isOverloaded()) {
                 refused(Refusal.TOO_MANY_REQUESTS);
                 return;
@@ -156,52 +146,40 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             }
         }
 
-        /// Sends a large transaction or delete response in chunks, and charges it to the response budget until
-        /// it has been sent.
-        private void sendBuffered(A value, int size, ChunkedResponseSink to) {
-            var budget = node.room();
-            if (!budget.tryTake(size)) {
-                refused(Refusal.ANSWER_TOO_LARGE);
-                return;
-            }
-            call.sendHeaders(new Metadata());
-            var message = call.getMethodDescriptor().streamResponse(value);
-            to.send(
-                    stream,
-                    size,
-                    new BufferedResponse(
-                            message, size, () -> budget.giveBack(size), () -> call.close(Status.OK, new Metadata())));
-        }
-
-        private void sendStreamed(RangeEncoder reply, StreamedRange rest) {
-            long size = reply.size();
+        /// Sends a response in chunks. [dev.cetera.rpc.service.Services] declares the methods that allow this.
+        ///
+        /// @param filled returns the response, of this method's type, with all key-values
+        private void sendStreamed(ResponseOutline<?> outline, StreamedRange rest, Function<List<KeyValue>, ?> filled) {
+            var layout = ResponseLayout.of(outline);
+            long size = layout.size();
             if (call.isCancelled()) {
                 rest.close();
             } else if (size > Integer.MAX_VALUE) {
                 rest.close();
                 call.close(tooLarge(size), new Metadata());
             } else if (outlet == null || stream == 0) {
-                sendWhole(reply, rest);
+                sendWhole(rest, filled);
             } else {
                 call.sendHeaders(new Metadata());
                 outlet.send(
                         stream,
                         (int) size,
-                        new StreamedRangeEncoder(reply, rest, () -> call.close(Status.OK, new Metadata())));
+                        new StreamedResponseEncoder(layout, rest, () -> call.close(Status.OK, new Metadata())));
             }
         }
 
         /// Reads the whole range and sends it as one message, for an in-process caller that holds it in memory anyway.
-        @SuppressWarnings("unchecked") // the response is a RangeEncoder, or this would not be reached
-        private void sendWhole(RangeEncoder reply, StreamedRange rest) {
+        @SuppressWarnings("unchecked") // see sendStreamed
+        private void sendWhole(StreamedRange rest, Function<List<KeyValue>, ?> filled) {
             rest.all(new Callback<>() {
                 @Override
                 public void done(List<KeyValue> kvs) {
-                    Exchange.this.done((A) reply.with(kvs));
+                    Exchange.this.done((A) filled.apply(kvs));
                 }
 
                 @Override
                 public void refused(Refusal why) {
+                    rest.close();
                     Exchange.this.refused(why);
                 }
             });

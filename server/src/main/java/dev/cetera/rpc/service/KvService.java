@@ -15,6 +15,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.RangeEncoder;
@@ -46,8 +47,8 @@ final class KvService {
                                 RangeStream.Chunk.MARSHALLER,
                                 new RangeStream(node, limits, this, interceptor))
                         .unary(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
-                        .unary(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::deleteRange)
-                        .unary(KVGrpc.getTxnMethod(), TxnRequest.parser(), this::txn)
+                        .streamedUnary(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::deleteRange)
+                        .streamedUnary(KVGrpc.getTxnMethod(), TxnRequest.parser(), this::txn)
                         .unary(KVGrpc.getCompactMethod(), CompactionRequest.parser(), this::compact)
                         .build();
     }
@@ -81,7 +82,8 @@ final class KvService {
                                 .build()));
     }
 
-    private void deleteRange(Node node, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
+    private void deleteRange(
+            Node node, DeleteRangeRequest request, Callback<StreamedResponse<DeleteRangeResponse>> callback) {
         var why = orTooLarge(RequestValidator.deleteRange(request), request);
         if (why != null) {
             callback.refused(why);
@@ -91,12 +93,12 @@ final class KvService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
-                                .build()));
+                        done -> done.with(done.message().toBuilder()
+                                .setHeader(headers.complete(done.message().getHeader()))
+                                .build())));
     }
 
-    private void txn(Node node, TxnRequest request, Callback<TxnResponse> callback) {
+    private void txn(Node node, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         var why = RequestValidator.txn(request, limits.maxTxnOps());
         if (why == null && !(isRead(request.getSuccessList()) && isRead(request.getFailureList()))) {
             why = orTooLarge(null, request); // a read-only txn is not proposed, so it has no size limit
@@ -109,9 +111,9 @@ final class KvService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
-                                .build()));
+                        done -> done.with(done.message().toBuilder()
+                                .setHeader(headers.complete(done.message().getHeader()))
+                                .build())));
     }
 
     private static boolean isRead(List<RequestOp> branch) {

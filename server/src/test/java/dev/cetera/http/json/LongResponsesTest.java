@@ -152,14 +152,19 @@ final class LongResponsesTest {
     }
 
     @Test
-    void whatHasToBeHeldNeedsRoom() throws Exception {
+    void theReadsOfATransactionAndThePreviousValuesOfADeleteAreStreamed() throws Exception {
         try (var served = new Served(60_000, 0)) {
-            for (int i = 0; i < 400; i++) {
-                var put = "{\"key\":\"" + (1000 + i) + "\",\"value\":\"" + "A".repeat(900) + "\"}";
-                assertThat(served.post("/v3beta/kv/put", put)).contains("header");
-            }
-            assertThat(served.post("/v3beta/kv/txn", "{\"success\":[{\"request_range\":" + ALL + "}]}"))
-                    .contains("answer is too large to be held");
+            served.server.node.list = new LazyValues(2_000, 1_000);
+            var put = "{\"request_put\":{\"key\":\"YQ==\"}}";
+            var txn = served.post("/v3beta/kv/txn", "{\"success\":[{\"request_range\":" + ALL + "}," + put + "]}");
+            var responses = JsonParser.parseString(txn).getAsJsonObject().getAsJsonArray("responses");
+            var range = responses.get(0).getAsJsonObject().getAsJsonObject("response_range");
+            assertThat(range.getAsJsonArray("kvs")).hasSize(2_000);
+            assertThat(responses.get(1).getAsJsonObject().keySet()).containsExactly("response_put");
+
+            served.server.node.list = new LazyValues(2_000, 1_000);
+            var deleted = JsonParser.parseString(served.post("/v3beta/kv/deleterange", ALL));
+            assertThat(deleted.getAsJsonObject().getAsJsonArray("prev_kvs")).hasSize(2_000);
         }
     }
 }

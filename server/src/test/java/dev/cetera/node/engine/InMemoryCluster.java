@@ -1,6 +1,5 @@
 package dev.cetera.node.engine;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -161,12 +160,12 @@ public final class InMemoryCluster implements AutoCloseable {
             return engine != null && engine.status().role() == Role.LEADER;
         }
 
-        public Kept<Outcome<? extends Message>> put(String key, String value) {
+        public Kept<Outcome<?>> put(String key, String value) {
             return propose(SteppedEngine.put(key, value, 0));
         }
 
-        public Kept<Outcome<? extends Message>> propose(InternalRaftRequest.Builder request) {
-            var kept = new Kept<Outcome<? extends Message>>();
+        public Kept<Outcome<?>> propose(InternalRaftRequest.Builder request) {
+            var kept = new Kept<Outcome<?>>();
             engine().proposer().propose(request, kept);
             return kept;
         }

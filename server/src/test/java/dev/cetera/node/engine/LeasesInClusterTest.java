@@ -2,7 +2,6 @@ package dev.cetera.node.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmType;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /// Leases over changes of leader: none is lost, and none ends before its time.
 class LeasesInClusterTest {
     private static void grantTo(InMemoryCluster cluster, long lease, long seconds, String key) throws Exception {
-        var granted = new Kept<Outcome<? extends Message>>();
+        var granted = new Kept<Outcome<?>>();
         cluster.leader().engine().proposer().propose(SteppedEngine.grant(lease, seconds), granted);
         cluster.settle();
         cluster.leader().engine().proposer().propose(SteppedEngine.put(key, "value", lease), new Kept<>());

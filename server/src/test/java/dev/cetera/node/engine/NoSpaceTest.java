@@ -3,7 +3,6 @@ package dev.cetera.node.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -53,15 +52,14 @@ class NoSpaceTest {
                 .build();
     }
 
-    private static Kept<Outcome<? extends Message>> ask(SteppedEngine member, InternalRaftRequest.Builder request)
-            throws Exception {
+    private static Kept<Outcome<?>> ask(SteppedEngine member, InternalRaftRequest.Builder request) throws Exception {
         var kept = member.propose(request);
         member.settle();
         assertThat(kept.isOpen()).isFalse();
         return kept;
     }
 
-    private static boolean hasRoom(Kept<Outcome<? extends Message>> kept) {
+    private static boolean hasRoom(Kept<Outcome<?>> kept) {
         boolean refusedLater = kept.values.stream()
                 .anyMatch(outcome -> outcome instanceof Outcome.Refused<?>(var why) && why == Refusal.NO_SPACE);
         return !refusedLater && !kept.refusals.contains(Refusal.NO_SPACE);

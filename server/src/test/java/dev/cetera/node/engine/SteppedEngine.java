@@ -1,7 +1,6 @@
 package dev.cetera.node.engine;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -201,17 +200,17 @@ public final class SteppedEngine implements AutoCloseable {
         time.nanos += millis * 1_000_000;
     }
 
-    public Kept<Outcome<? extends Message>> propose(InternalRaftRequest.Builder request) {
-        var kept = new Kept<Outcome<? extends Message>>();
+    public Kept<Outcome<?>> propose(InternalRaftRequest.Builder request) {
+        var kept = new Kept<Outcome<?>>();
         engine.proposer().propose(request, kept);
         return kept;
     }
 
-    public Kept<Outcome<? extends Message>> put(String key, String value) {
+    public Kept<Outcome<?>> put(String key, String value) {
         return propose(put(key, value, 0));
     }
 
-    public Kept<Outcome<? extends Message>> compact(long revision) {
+    public Kept<Outcome<?>> compact(long revision) {
         return propose(InternalRaftRequest.newBuilder()
                 .setCompaction(CompactionRequest.newBuilder().setRevision(revision)));
     }

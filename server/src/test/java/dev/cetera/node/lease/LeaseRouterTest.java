@@ -30,7 +30,7 @@ class LeaseRouterTest {
     /// A cluster in which the lease has just been granted, with a key on it.
     private static InMemoryCluster withLease() throws Exception {
         var cluster = InMemoryCluster.started("a", "b", "c");
-        var granted = new Kept<dev.cetera.mvcc.Outcome<? extends com.google.protobuf.Message>>();
+        var granted = new Kept<dev.cetera.mvcc.Outcome<?>>();
         cluster.leader().engine().proposer().propose(SteppedEngine.grant(LEASE, TTL), granted);
         cluster.settle();
         cluster.leader().engine().proposer().propose(SteppedEngine.put("key", "value", LEASE), granted);

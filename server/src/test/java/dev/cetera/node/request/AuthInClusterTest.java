@@ -34,6 +34,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
@@ -315,7 +316,7 @@ class AuthInClusterTest {
                     .setRequestPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")));
             var nested =
                     RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(put));
-            var told = new Kept<TxnResponse>();
+            var told = new Kept<StreamedResponse<TxnResponse>>();
             var nobody = desk(lagging).as(new Caller.Anonymous());
             nobody.txn(TxnRequest.newBuilder().addSuccess(nested).build(), told);
             cluster.settle();

@@ -15,6 +15,7 @@ import dev.cetera.logs.LogLines;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.StreamedRange;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.engine.SteppedEngine.Kept;
@@ -38,9 +39,10 @@ class KeyRequestsTest {
                         .setRequestRange(RangeRequest.newBuilder().setKey(KEY).setRevision(revision)));
     }
 
-    private static Kept<TxnResponse> ask(SteppedEngine member, TxnRequest.Builder request) throws Exception {
+    private static Kept<StreamedResponse<TxnResponse>> ask(SteppedEngine member, TxnRequest.Builder request)
+            throws Exception {
         var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
-        var kept = new Kept<TxnResponse>();
+        var kept = new Kept<StreamedResponse<TxnResponse>>();
         localNode.txn(request.build(), kept);
         member.settle();
         assertThat(member.fatal).isEmpty();
@@ -66,8 +68,8 @@ class KeyRequestsTest {
                     .containsExactly(Refusal.LEASE_NOT_FOUND);
             assertThat(ask(member, txn(3, 0)).values)
                     .singleElement()
-                    .satisfies(
-                            done -> assertThat(done.getHeader().getRevision()).isEqualTo(4));
+                    .satisfies(done ->
+                            assertThat(done.message().getHeader().getRevision()).isEqualTo(4));
         }
     }
 
@@ -161,6 +163,8 @@ class KeyRequestsTest {
             assertThat(isReadInPlace(member, list(0).setCountOnly(true))).isTrue();
             assertThat(isReadInPlace(member, list(16))).isTrue();
 
+            assertThat(isReadInPlace(member, list(16).setSortOrder(RangeRequest.SortOrder.DESCEND)))
+                    .isTrue();
             assertThat(isReadInPlace(member, list(17))).isFalse();
             assertThat(isReadInPlace(member, list(0))).isFalse();
             assertThat(isReadInPlace(member, list(1).setRevision(2))).isFalse();
@@ -186,7 +190,11 @@ class KeyRequestsTest {
             var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
             var kept = new Kept<RawRangeResponse>();
             localNode.range(list(0).build(), kept);
-            localNode.range(list(0).setSortOrder(RangeRequest.SortOrder.DESCEND).build(), kept);
+            localNode.range(
+                    list(0).setSortOrder(RangeRequest.SortOrder.DESCEND)
+                            .setSortTarget(RangeRequest.SortTarget.MOD)
+                            .build(),
+                    kept);
             var lists = kept.values.stream()
                     .map(answer -> Objects.requireNonNull(answer.rest()))
                     .toList();
@@ -211,7 +219,7 @@ class KeyRequestsTest {
             var localNode = new LocalNode(follower.engine(), new BlockingExecutor(Runnable::run, broken -> {
                 throw new AssertionError(broken);
             }));
-            var kept = new Kept<TxnResponse>();
+            var kept = new Kept<StreamedResponse<TxnResponse>>();
             localNode.txn(
                     TxnRequest.newBuilder()
                             .addCompare(Compare.newBuilder().setKey(KEY))

@@ -1,0 +1,142 @@
+package dev.cetera.node;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.api.Refusal;
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.memory.RefusalLog;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/// Grants memory to sorted ranges, in the order of their arrival. A sort takes further scans if it gets less than it
+/// wants, so none is too large: a request is refused only when it has waited for too long. Thread-safe.
+public final class SortMemory {
+    /// One sort gets at most this fraction of the budget, so that a slow reader does not delay all others.
+    private static final int SHARE_DIVISOR = 4;
+
+    /// A sort within this fraction of a small response needs no reservation.
+    private static final int FREE_DIVISOR = 16;
+
+    /// @param release must be run once, when the memory is no longer used
+    public record Grant(long bytes, Runnable release) {}
+
+    private record Waiter(long wantedBytes, long deadlineNanos, Callback<Grant> callback) {}
+
+    private final ResponseMemoryBudget budget;
+    private final long maxBytes;
+    private final TimeSource time;
+    private final long timeoutNanos;
+    private final RefusalLog refusals;
+
+    @GuardedBy("this")
+    private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
+
+    /// Whether a thread is completing waiters. Their callbacks may release memory, which must not recurse.
+    @GuardedBy("this")
+    private boolean serving;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    /// @param maxBytes the most that one sort gets, however large the budget is
+    public SortMemory(ResponseMemoryBudget budget, long maxBytes, TimeSource time, long timeoutNanos) {
+        this.budget = budget;
+        this.maxBytes = maxBytes;
+        this.time = time;
+        this.timeoutNanos = timeoutNanos;
+        this.refusals = new RefusalLog("sorted ranges", "set a limit on them or read in key order", time::nanos);
+    }
+
+    /// Returns a grant if that needs no wait, and otherwise null.
+    public @Nullable Grant tryAcquire(long wantedBytes) {
+        if (wantedBytes <= budget.freeBytes() / FREE_DIVISOR) {
+            return new Grant(wantedBytes, () -> {});
+        }
+        synchronized (this) {
+            return waiters.isEmpty() ? take(wantedBytes) : null;
+        }
+    }
+
+    private @Nullable Grant take(long wantedBytes) {
+        long bytes = Math.min(wantedBytes, Math.min(maxBytes, budget.limitBytes() / SHARE_DIVISOR));
+        if (!budget.tryTake(bytes)) {
+            return null;
+        }
+        return new Grant(bytes, () -> {
+            budget.giveBack(bytes);
+            serve();
+        });
+    }
+
+    /// Completes the callback with a grant, or with [Refusal#ANSWER_TOO_LARGE] after the timeout.
+    public void acquire(long wantedBytes, Callback<Grant> callback) {
+        synchronized (this) {
+            waiters.add(new Waiter(wantedBytes, time.nanos() + timeoutNanos, callback));
+        }
+        serve();
+    }
+
+    /// Completes the waiters that get memory or have timed out. Must also be called periodically, because other
+    /// budgets return memory to the pool without notice.
+    public void serve() {
+        synchronized (this) {
+            if (serving) {
+                return;
+            }
+            serving = true;
+        }
+        for (var completion = nextCompletion(); completion != null; completion = nextCompletion()) {
+            completion.run();
+        }
+    }
+
+    /// Removes the first waiter if it can be completed. Otherwise returns null, which ends the serving.
+    private synchronized @Nullable Runnable nextCompletion() {
+        var first = waiters.peek();
+        var completion = first == null ? null : completion(first);
+        if (completion == null) {
+            serving = false;
+        } else {
+            waiters.remove();
+        }
+        return completion;
+    }
+
+    @GuardedBy("this")
+    private @Nullable Runnable completion(Waiter waiter) {
+        if (closed) {
+            return () -> waiter.callback.refused(Refusal.STOPPED);
+        }
+        var grant = take(waiter.wantedBytes);
+        if (grant != null) {
+            return () -> waiter.callback.done(grant);
+        }
+        if (time.nanos() - waiter.deadlineNanos < 0) {
+            return null;
+        }
+        return () -> {
+            refusals.refused(budget.taken(), budget.limitBytes());
+            waiter.callback.refused(Refusal.ANSWER_TOO_LARGE);
+        };
+    }
+
+    /// Fails all current and future waiters with `STOPPED`.
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        serve();
+    }
+
+    public long limitBytes() {
+        return budget.maxBytes();
+    }
+
+    public long usedBytes() {
+        return budget.taken();
+    }
+
+    public long refusals() {
+        return refusals.count();
+    }
+}
