@@ -66,7 +66,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         var sorts = member.sortMemory();
         metrics.memory.follow("sorts", sorts.limitBytes(), sorts::usedBytes, sorts::refusals);
         var state = member.stateMemory();
-        metrics.memory.follow("state", state.limitBytes(), state::usedBytes, member::growthRefusals);
+        metrics.memory.follow("state", state.maxBytes(), state::usedBytes, member::growthRefusals);
         metrics.memory.follow(
                 "proposals", PendingProposals.MAX_WAITING_BYTES, member::proposalBytes, member::proposalRefusals);
         var watch = watches.turns().memory();

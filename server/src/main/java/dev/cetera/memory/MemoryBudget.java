@@ -78,7 +78,7 @@ public final class MemoryBudget {
     /// Returns how much to reserve for a message whose length is declared but whose body has not arrived. Reserving
     /// in advance lets an admitted request complete; the cap keeps a false length from taking the whole budget.
     public long advance(long announcedBytes) {
-        return Math.min(announcedBytes, share.limitBytes() / 4);
+        return capped(4 * announcedBytes) / 4;
     }
 
     /// Returns `bytes`, or the most that one reservation can have now.

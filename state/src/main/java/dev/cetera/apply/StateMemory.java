@@ -4,6 +4,10 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.AuthStore;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.Store;
 import dev.cetera.v2.V2Store;
@@ -14,26 +18,52 @@ import dev.cetera.v2.V2Store;
 ///
 /// Thread-safe.
 public final class StateMemory {
-    private final long limitBytes;
+    /// The size of a full key index.
+    private static final long INDEX_BYTES =
+            HeapPlan.CURRENT.bytes(Budget.INDEX_CHANGES) + HeapPlan.CURRENT.bytes(Budget.INDEX_CACHE);
+
+    private static final long RECEIVED_BYTES = HeapPlan.CURRENT.bytes(Budget.RECEIVED_STATE);
+
+    private final HeapShare share;
     private final Store store;
     private final Lessor lessor;
     private final AuthStore authStore;
     private final V2Store v2Store;
 
+    private volatile boolean pooled;
+
     StateMemory(long limitBytes, Store store, Lessor lessor, AuthStore authStore, V2Store v2Store) {
-        this.limitBytes = limitBytes;
+        this.share = new HeapShare(Math.min(limitBytes, HeapPlan.CURRENT.guaranteedBytes(Budget.STATE)), limitBytes);
         this.store = store;
         this.lessor = lessor;
         this.authStore = authStore;
         this.v2Store = v2Store;
     }
 
+    /// Makes the state borrow from a pool. It claims somewhat more than it uses, so that it can grow while requests
+    /// and responses fill the rest of the pool. The key index counts as full from now on, because it grows unasked.
+    public void join(HeapPool pool) {
+        pooled = true;
+        pool.add(share, () -> usedBytes() + share.guaranteedBytes() / 8);
+    }
+
+    /// Returns the limit while no other budget borrows from the pool.
+    public long maxBytes() {
+        return share.maxBytes();
+    }
+
+    /// Returns the current limit.
     public long limitBytes() {
-        return limitBytes;
+        return share.limitBytes();
     }
 
     public long usedBytes() {
-        return store.indexBytes() + lessor.bytes() + authStore.now().bytes() + v2Store.bytes();
+        long copied = authStore.now().bytes() + v2Store.bytes();
+        // The installation of a snapshot holds these twice, and the heap plan provides for only part of the copy.
+        return (pooled ? INDEX_BYTES : store.indexBytes())
+                + lessor.bytes()
+                + copied
+                + Math.max(0, copied - RECEIVED_BYTES);
     }
 
     /// Returns what applying a v2 request now would add to [#usedBytes].

@@ -541,9 +541,10 @@ public final class Engine implements RaftReceiver {
                 || machine.store().isIndexFull();
     }
 
-    /// Makes the budgets for backend changes and buffered responses borrow from a pool.
+    /// Makes the budgets for the state, backend changes and buffered responses borrow from a pool.
     public void join(HeapPool pool) {
         pool.add(backendShare, machine.backend()::pendingBytes);
+        machine.memory().join(pool);
         machine.room().join(pool);
     }
 
