@@ -5,7 +5,6 @@ import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
-import dev.cetera.lease.LeaseRow;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.LoadedIndex;
 import dev.cetera.mvcc.Store;
@@ -27,23 +26,21 @@ import java.util.List;
 /// into memory when it replaces the local state.
 public final class ReceivedState {
     private final LoadedIndex loadedIndex;
-    private final List<LeaseRow> leases;
     private final List<byte[]> alarms;
     private final AuthStore.Loaded auth;
 
-    private ReceivedState(LoadedIndex loadedIndex, List<LeaseRow> leases, List<byte[]> alarms, AuthStore.Loaded auth) {
+    private ReceivedState(LoadedIndex loadedIndex, List<byte[]> alarms, AuthStore.Loaded auth) {
         this.loadedIndex = loadedIndex;
-        this.leases = leases;
         this.alarms = alarms;
         this.auth = auth;
     }
 
     static ReceivedState read(Replacement database, Store store) throws IOException {
         try (var dbSnapshot = database.snapshot()) {
-            var leases = leases(dbSnapshot);
+            Lessor.check(leases(dbSnapshot));
             var alarms = keys(dbSnapshot, Bucket.ALARM);
             var auth = AuthStore.read(AuthRows.of(dbSnapshot));
-            return new ReceivedState(store.index(dbSnapshot), leases, alarms, auth);
+            return new ReceivedState(store.index(dbSnapshot), alarms, auth);
         } catch (InvalidProtocolBufferException malformed) {
             throw unreadable(database.path(), malformed);
         }
@@ -51,10 +48,6 @@ public final class ReceivedState {
 
     LoadedIndex contents() {
         return loadedIndex;
-    }
-
-    List<LeaseRow> leases() {
-        return leases;
     }
 
     List<byte[]> alarms() {
@@ -128,7 +121,7 @@ public final class ReceivedState {
             }
         }
         try {
-            new Lessor(0).restore(leases(dbSnapshot));
+            Lessor.check(leases(dbSnapshot));
             Alarms.restore(keys(dbSnapshot, Bucket.ALARM));
             var _ = AuthStore.read(AuthRows.of(dbSnapshot));
         } catch (InvalidProtocolBufferException malformed) {
@@ -142,15 +135,15 @@ public final class ReceivedState {
                 path, -1, "cannot decode a lease, alarm, user or role: " + malformed.getMessage());
     }
 
-    private static List<LeaseRow> leases(dev.cetera.schema.Snapshot dbSnapshot) throws IOException {
-        var rows = new ArrayList<LeaseRow>();
-        if (dbSnapshot.has(Bucket.LEASE)) {
-            var cursor = dbSnapshot.cursor(Bucket.LEASE);
-            for (var more = cursor.first(); more; more = cursor.next()) {
-                rows.add(new LeaseRow(cursor.key(), cursor.value()));
+    private static Lessor.Rows leases(dev.cetera.schema.Snapshot dbSnapshot) {
+        return visitor -> {
+            if (dbSnapshot.has(Bucket.LEASE)) {
+                var cursor = dbSnapshot.cursor(Bucket.LEASE);
+                for (var more = cursor.first(); more; more = cursor.next()) {
+                    visitor.accept(cursor.key(), cursor.value());
+                }
             }
-        }
-        return rows;
+        };
     }
 
     private static List<byte[]> keys(dev.cetera.schema.Snapshot dbSnapshot, Bucket bucket) throws IOException {

@@ -192,8 +192,6 @@ public final class StateMachine implements Closeable {
             IndexSettings index,
             ChangeListener watchers)
             throws IOException {
-        var rows = new ArrayList<LeaseRow>();
-        backend.forEach(Bucket.LEASE, (key, value) -> rows.add(new LeaseRow(key, value)));
         var raised = new ArrayList<byte[]>();
         backend.forEach(Bucket.ALARM, (key, _) -> raised.add(key));
         var restored = Store.restore(backend, limits.store(), index);
@@ -201,7 +199,7 @@ public final class StateMachine implements Closeable {
         Alarms alarms;
         AuthStore.Loaded loadedAuth;
         try {
-            lessor.restore(rows);
+            lessor.restore(visitor -> backend.forEach(Bucket.LEASE, visitor));
             alarms = Alarms.restore(raised);
             loadedAuth = AuthStore.read(AuthRows.of(backend));
         } catch (InvalidProtocolBufferException malformed) {
@@ -377,7 +375,7 @@ public final class StateMachine implements Closeable {
             authStore.replaceBy(received.accounts());
             unfinished[0] = store.replaceBy(received.contents());
         });
-        lessor.restore(received.leases());
+        lessor.restore(visitor -> backend.forEach(Bucket.LEASE, visitor));
         alarms.replaceBy(received.alarms());
         initialConsistentIndex = backend.consistentIndex();
         try {

@@ -4,12 +4,16 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.AbstractList;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -184,25 +188,49 @@ public final class Lessor {
         return leases.size();
     }
 
-    /// Atomically replaces all leases with the rows of the bucket `lease`. Leaves the lessor demoted: only the
-    /// leader tracks expiry, and this member is no longer or not yet the leader.
+    /// The rows of the bucket `lease`. They are visited one at a time, because all of them may not fit the heap twice.
+    @FunctionalInterface
+    public interface Rows {
+        void forEach(BiConsumer<byte[], byte[]> visitor) throws IOException;
+    }
+
+    /// Verifies that [#restore] can decode the rows.
     ///
-    /// @throws InvalidProtocolBufferException if a row is malformed; the lessor is then unchanged
-    public void restore(Collection<LeaseRow> rows) throws InvalidProtocolBufferException {
-        var restored = new ArrayList<Lease>(rows.size());
-        for (var row : rows) {
+    /// @throws InvalidProtocolBufferException if a row is malformed
+    public static void check(Rows rows) throws IOException {
+        decode(rows, 0, _ -> {});
+    }
+
+    /// Atomically replaces all leases with the rows. Leaves the lessor demoted: only the leader tracks expiry, and
+    /// this member is no longer or not yet the leader.
+    ///
+    /// @throws InvalidProtocolBufferException if a row is malformed; the lessor is then unusable
+    public synchronized void restore(Rows rows) throws IOException {
+        primary = false;
+        leaseExpiryHeap.clear();
+        var restored = leases;
+        restored.clear();
+        decode(rows, minTtlSeconds, lease -> restored.put(lease.id, lease));
+        bytes.set(LEASE_BYTES * restored.size());
+    }
+
+    private static void decode(Rows rows, long minTtlSeconds, Consumer<Lease> each) throws IOException {
+        try {
+            rows.forEach((key, value) -> each.accept(decode(new LeaseRow(key, value), minTtlSeconds)));
+        } catch (UncheckedIOException malformed) {
+            throw malformed.getCause();
+        }
+    }
+
+    private static Lease decode(LeaseRow row, long minTtlSeconds) {
+        try {
             var stored = row.decode();
             var lease = new Lease(stored.getID(), Math.max(stored.getTTL(), minTtlSeconds), -1);
             lease.checkpointSeconds = Math.max(0, stored.getRemainingTTL());
             lease.checkpointStored = lease.checkpointSeconds > 0;
-            restored.add(lease);
-        }
-        synchronized (this) {
-            primary = false;
-            leaseExpiryHeap.clear();
-            leases.clear();
-            restored.forEach(lease -> leases.put(lease.id, lease));
-            bytes.set(LEASE_BYTES * leases.size());
+            return lease;
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new UncheckedIOException(malformed);
         }
     }
 
@@ -414,7 +442,18 @@ public final class Lessor {
             leases.values().forEach(lease -> listed.add(new Listed(lease.deadlineNanos, lease.id)));
         }
         listed.sort(Comparator.comparingLong(Listed::deadlineNanos).thenComparingLong(Listed::id));
-        return listed.stream().map(Listed::id).toList();
+        long[] ids = listed.stream().mapToLong(Listed::id).toArray(); // boxed IDs would take three times the memory
+        return new AbstractList<>() {
+            @Override
+            public Long get(int index) {
+                return ids[index];
+            }
+
+            @Override
+            public int size() {
+                return ids.length;
+            }
+        };
     }
 
     private static long deadline(long seconds, long nowNanos, long extendNanos) {

@@ -19,7 +19,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
@@ -434,21 +433,23 @@ public final class Backend implements Closeable {
     public void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException {
         // A commit may remove changes during the copy, so it must not rely on the map's size. The snapshot has those.
         var later = List.copyOf(uncommitted(bucket).values());
-        var merged = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
         try (var snapshot = snapshot()) {
             var cursor = snapshot.cursor(bucket);
-            for (var more = cursor.first(); more; more = cursor.next()) {
-                merged.put(cursor.key(), cursor.value());
+            boolean more = cursor.first();
+            for (var change : later) {
+                for (; more && Arrays.compareUnsigned(cursor.key(), change.key) <= 0; more = cursor.next()) {
+                    if (!Arrays.equals(cursor.key(), change.key)) {
+                        visitor.accept(cursor.key(), cursor.value());
+                    }
+                }
+                if (change.value != null) {
+                    visitor.accept(change.key, change.value);
+                }
+            }
+            for (; more; more = cursor.next()) {
+                visitor.accept(cursor.key(), cursor.value());
             }
         }
-        for (var change : later) {
-            if (change.value == null) {
-                merged.remove(change.key);
-            } else {
-                merged.put(change.key, change.value);
-            }
-        }
-        merged.forEach(visitor);
     }
 
     private NavigableMap<byte[], Change> uncommitted(Bucket bucket) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
 import dev.cetera.testkit.Seeds;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -223,7 +224,7 @@ final class LessorTest {
     }
 
     @Test
-    void restoredLeasesKeepTheirTimeAndWaitForAPrimary() throws InvalidProtocolBufferException {
+    void restoredLeasesKeepTheirTimeAndWaitForAPrimary() throws IOException {
         var rows = new ArrayList<LeaseRow>();
         for (long id = 1; id <= 3; id++) {
             rows.add(((GrantResult.Granted) lessor.grant(id, 100 * id, 0)).row());
@@ -232,7 +233,7 @@ final class LessorTest {
         lessor.promote(0, 0);
         lessor.grant(5, 10, 0);
 
-        lessor.restore(rows);
+        lessor.restore(visitor -> rows.forEach(row -> visitor.accept(row.key(), row.value())));
         assertThat(lessor.isPrimary()).isFalse();
         assertThat(lessor.list()).containsExactly(1L, 2L, 3L, 4L);
         assertThat(lessor.timeToLive(3, 0).grantedSeconds()).isEqualTo(300);
@@ -240,14 +241,14 @@ final class LessorTest {
     }
 
     @Test
-    void aDamagedRowIsToldAndChangesNothing() {
-        lessor.grant(1, 10, 0);
+    void aMalformedRowIsReported() {
         var elsewhere = new LeaseRow(LeaseRow.key(3), LeaseRow.of(2, 10).value());
         var torn = new LeaseRow(LeaseRow.key(2), new byte[] {8});
         for (var row : List.of(elsewhere, torn)) {
-            assertThatThrownBy(() -> lessor.restore(List.of(row))).isInstanceOf(InvalidProtocolBufferException.class);
+            Lessor.Rows rows = visitor -> visitor.accept(row.key(), row.value());
+            assertThatThrownBy(() -> Lessor.check(rows)).isInstanceOf(InvalidProtocolBufferException.class);
+            assertThatThrownBy(() -> lessor.restore(rows)).isInstanceOf(InvalidProtocolBufferException.class);
         }
-        assertThat(lessor.exists(1)).isTrue();
     }
 
     @Test

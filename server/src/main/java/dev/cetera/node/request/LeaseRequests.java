@@ -134,7 +134,8 @@ final class LeaseRequests {
                 () -> list(callback));
     }
 
-    private void list(Callback<LeaseLeasesResponse> callback) {
+    /// Builds one list at a time, because it takes about a third as much memory as the leases themselves.
+    private synchronized void list(Callback<LeaseLeasesResponse> callback) {
         var response = LeaseLeasesResponse.newBuilder();
         for (long id : engine.machine().leases().list()) {
             response.addLeases(LeaseStatus.newBuilder().setID(id));
