@@ -194,7 +194,7 @@ public interface Node extends PeerRequestHandler {
     void leaseRenew(long leaseId, Callback<LeaseKeepAliveResponse> callback);
 
     /// Reports a lease's remaining TTL. An unknown lease is not an error: the response has TTL -1.
-    void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
+    void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback);
 
     void leaseLeases(Callback<LeaseLeasesResponse> callback);
 

@@ -44,9 +44,11 @@ public interface PeerRequestHandler {
     ///     in time
     void renewAsPrimary(long lease, Callback<Long> callback);
 
-    /// Returns this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
+    /// Reports this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
     /// does not exist.
-    LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request);
+    ///
+    /// @param callback fails with `ANSWER_TOO_LARGE` if the requested keys do not fit in memory
+    void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
 
     /// Promotes a learner if this member is the leader.
     ///

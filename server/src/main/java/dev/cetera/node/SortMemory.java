@@ -44,7 +44,7 @@ public final class SortMemory {
         this.maxBytes = maxBytes;
         this.time = time;
         this.timeoutNanos = timeoutNanos;
-        this.refusals = new RefusalLog("sorted ranges", "set a limit on them or read in key order", time::nanos);
+        this.refusals = new RefusalLog("sorted ranges and lease keys for etcd members", "set a limit on ranges, read them in key order, ask a Cetera member for a lease's keys", time::nanos);
     }
 
     /// Returns a grant if that needs no wait, and otherwise null.
@@ -57,8 +57,23 @@ public final class SortMemory {
         }
     }
 
+    /// Returns a grant for a response that must be built whole, or counts a refusal and returns null.
+    public @Nullable Grant tryAcquireAll(long bytes) {
+        if (bytes <= budget.freeBytes()) {
+            return new Grant(bytes, () -> {});
+        }
+        var grant = reserve(bytes);
+        if (grant == null) {
+            refusals.refused(budget.taken() + bytes, budget.limitBytes());
+        }
+        return grant;
+    }
+
     private @Nullable Grant take(long wantedBytes) {
-        long bytes = Math.min(wantedBytes, Math.min(maxBytes, budget.limitBytes() / SHARE_DIVISOR));
+        return reserve(Math.min(wantedBytes, Math.min(maxBytes, budget.limitBytes() / SHARE_DIVISOR)));
+    }
+
+    private @Nullable Grant reserve(long bytes) {
         if (!budget.tryTake(bytes)) {
             return null;
         }

@@ -405,9 +405,9 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public synchronized void leaseTimeToLive(
-            LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+            LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
         answer(
-                callback,
+                Callback.<LeaseTimeToLiveResponse>onTheWayTo(callback, done -> callback.done(StreamedResponse.complete(done))),
                 LeaseTimeToLiveResponse.newBuilder()
                         .setID(request.getID())
                         .setTTL(leases.getOrDefault(request.getID(), -1L))
@@ -438,7 +438,11 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
+    public void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        callback.done(timeToLiveHere(request));
+    }
+
+    private synchronized LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
         return LeaseTimeToLiveResponse.newBuilder()
                 .setID(request.getID())
                 .setTTL(leases.getOrDefault(request.getID(), -1L))

@@ -3,6 +3,7 @@ package dev.cetera.apply;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.ResponseOp;
@@ -14,7 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/// The response to a range, a delete or a transaction, without some of its key-values. Immutable.
+/// The response to a range, a delete or a transaction, without some of its key-values; or a lease's TTL without its
+/// keys. Immutable.
 ///
 /// The ranges, puts and deletes of a request, at any depth, are its *operations*, numbered from 0 in execution order.
 ///
@@ -33,7 +35,12 @@ public record ResponseOutline<M extends Message>(M message, List<Gap> gaps) {
     /// Returns the complete response.
     ///
     /// @param kvs the key-values of all gaps, in order
+    @SuppressWarnings("unchecked") // the message keeps its type
     public M fill(List<KeyValue> kvs) {
+        if (message instanceof LeaseTimeToLiveResponse lease) {
+            var keys = kvs.stream().map(key -> UnsafeByteOperations.unsafeWrap(key.encoded()));
+            return (M) lease.toBuilder().addAllKeys(keys.toList()).build();
+        }
         var edits = new HashMap<Integer, UnaryOperator<Message>>();
         int start = 0;
         for (var gap : gaps) {

@@ -129,6 +129,12 @@ public final class Lessor {
         return lease == null ? List.of() : attached.keys(id, lease.grantRevision, from, most);
     }
 
+    /// Returns the revision after which keys can have been attached to a lease, or null if it does not exist.
+    public synchronized @Nullable Long grantRevision(long id) {
+        var lease = leases.get(id);
+        return lease == null ? null : lease.grantRevision;
+    }
+
     /// Returns the first key attached to the lease that is at or after `from`; null if there is none or the lease
     /// does not exist.
     public byte @Nullable [] nextKey(long id, byte[] from) {

@@ -7,13 +7,13 @@ import java.util.NoSuchElementException;
 import java.util.function.Function;
 
 /// Iterates over sorted keys, holding one page of them. Confined to one thread.
-final class PagedKeys implements Iterator<byte[]> {
+public final class PagedKeys implements Iterator<byte[]> {
     private final Function<byte[], List<byte[]>> pageFrom;
     private List<byte[]> page;
     private int position;
 
     /// @param pageFrom returns the first keys at or after a key, and none only at the end
-    PagedKeys(Function<byte[], List<byte[]>> pageFrom) {
+    public PagedKeys(Function<byte[], List<byte[]>> pageFrom) {
         this.pageFrom = pageFrom;
         this.page = pageFrom.apply(new byte[0]);
     }

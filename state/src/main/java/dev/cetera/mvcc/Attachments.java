@@ -3,11 +3,12 @@ package dev.cetera.mvcc;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Reads which keys are attached to which leases, from the latest view of a store. Thread-safe.
 public final class Attachments {
     private static final byte[] FIRST = {};
-    private static final long MAX_PAGE_BYTES = 256 << 10;
+    private static final long MAX_PAGE_BYTES = 32 << 10;
 
     private final Store store;
 
@@ -20,19 +21,28 @@ public final class Attachments {
     ///
     /// @param afterRevision keys that were last put at or before this revision are left out
     public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) throws IOException {
-        return store.withView(view -> {
-            var keys = new ArrayList<byte[]>();
-            var cursor = view.index()
-                    .live(IndexKeys.attachment(lease, from), IndexKeys.attachmentsEnd(lease), view.revision());
-            long bytes = 0;
-            while (keys.size() < most && bytes < MAX_PAGE_BYTES && cursor.next()) {
-                if (cursor.version().main() > afterRevision) {
-                    keys.add(IndexKeys.strip(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
-                    bytes += cursor.key().length;
-                }
+        return store.withView(view -> keys(view, view.revision(), lease, afterRevision, from, most));
+    }
+
+    /// Like `keys`, at a revision. Returns null once that revision is compacted.
+    public @Nullable List<byte[]> keysAt(long revision, long lease, long afterRevision, byte[] from, int most)
+            throws IOException {
+        return store.<@Nullable List<byte[]>>withView(view ->
+                view.refusal(revision) != null ? null : keys(view, revision, lease, afterRevision, from, most));
+    }
+
+    private static List<byte[]> keys(View view, long at, long lease, long afterRevision, byte[] from, int most)
+            throws IOException {
+        var keys = new ArrayList<byte[]>();
+        var cursor = view.index().live(IndexKeys.attachment(lease, from), IndexKeys.attachmentsEnd(lease), at);
+        long bytes = 0;
+        while (keys.size() < most && bytes < MAX_PAGE_BYTES && cursor.next()) {
+            if (cursor.version().main() > afterRevision) {
+                keys.add(IndexKeys.strip(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
+                bytes += keys.getLast().length;
             }
-            return keys;
-        });
+        }
+        return keys;
     }
 
     /// Returns the size of a lease's keys, in logarithmic time.

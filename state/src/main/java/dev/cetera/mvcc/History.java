@@ -11,7 +11,7 @@ public record History(List<Changes> changes, long next, long revision) {
     /// The size of a batch, in estimated heap bytes.
     ///
     /// @param bytes the size after which no further revision is added
-    /// @param revisionBytes the size of the largest revision that a batch may hold. A batch ends before a larger one,
-    ///     and is empty if it would start there; [Store#changes] reads such a revision.
+    /// @param revisionBytes the size of the largest revision that a batch may hold. A batch ends before a larger
+    ///     one, and is empty if it would start there; [Store#changes] reads such a revision.
     public record Limits(int revisions, long bytes, long revisionBytes) {}
 }

@@ -413,8 +413,8 @@ public final class Store implements Closeable {
     }
 
     /// Returns the changes from a revision on, within limits. The cost is proportional to the result, however old it
-    /// is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an empty
-    /// result.
+    /// is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an
+    /// empty result.
     public Outcome<History> history(long fromRevision, History.Limits bounds) throws IOException {
         return untilDone(current -> {
             var result = history(current, fromRevision, bounds);

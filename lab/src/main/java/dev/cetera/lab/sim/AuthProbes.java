@@ -13,6 +13,7 @@ import dev.cetera.auth.Authorization;
 import dev.cetera.lab.model.AuthModel;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.StreamedResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -120,7 +121,16 @@ final class AuthProbes {
                 .build();
         node.leaseTimeToLive(request, new Callback<>() {
             @Override
-            public void done(LeaseTimeToLiveResponse response) {
+            public void done(StreamedResponse<LeaseTimeToLiveResponse> response) {
+                var rest = response.rest();
+                if (rest == null) {
+                    check(response.message());
+                } else {
+                    rest.all(Callback.onTheWayTo(this, keys -> check(response.outline().fill(keys))));
+                }
+            }
+
+            private void check(LeaseTimeToLiveResponse response) {
                 // Check against the permissions at response time, which may have changed since the request.
                 for (var key : response.getKeysList()) {
                     ReferenceLog.check(

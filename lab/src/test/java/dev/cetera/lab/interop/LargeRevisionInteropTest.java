@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.HashRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
@@ -19,6 +20,7 @@ import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -85,6 +87,11 @@ class LargeRevisionInteropTest {
                 .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600).build());
         fill(cluster.direct(java), "plain", 0);
         fill(cluster.direct(java), "leased", LEASE);
+
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true);
+        var listed = cluster.direct(java).lease(Cluster.PATIENCE).leaseTimeToLive(request.build());
+        assertThat(listed.getGrantedTTL()).isEqualTo(3600);
+        assertThat(new HashSet<>(listed.getKeysList()).size()).isEqualTo(KEYS);
 
         assertThat(go.kv(Cluster.PATIENCE).deleteRange(deletePrefix("plain")).getDeleted())
                 .isEqualTo(KEYS);

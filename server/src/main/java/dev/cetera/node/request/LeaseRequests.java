@@ -1,6 +1,7 @@
 package dev.cetera.node.request;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
@@ -13,10 +14,13 @@ import dev.cetera.api.etcdserverpb.LeaseStatus;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.apply.ResponseOutline;
 import dev.cetera.auth.Authorization;
+import dev.cetera.mvcc.Attachments;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
@@ -24,6 +28,12 @@ import java.util.stream.StreamSupport;
 
 /// Handles lease requests. Thread-safe: stateless.
 final class LeaseRequests {
+    /// The heap that a key of a response uses while that is built, excluding its bytes.
+    private static final long LISTED_KEY_BYTES = 80;
+
+    /// A key is in the list, in the message and in its encoding.
+    private static final int LISTED_KEY_COPIES = 3;
+
     private final Engine engine;
     private final RaftRequests requests;
     private final BlockingExecutor work;
@@ -99,22 +109,82 @@ final class LeaseRequests {
                                         callback.done(response.setTTL(seconds).build())));
     }
 
-    /// Reports a lease's TTL. Permissions on the attached keys are checked against the response, because only the
-    /// leader may know these keys.
-    void timeToLive(Authorizer authorizer, LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        Callback<LeaseTimeToLiveResponse> known = Callback.onTheWayTo(
-                callback,
-                response -> requests.enter(
-                        authorizer, needs -> needs.leasedKeys(keys(response)), callback, _ -> callback.done(response)));
+    /// Reports a lease's TTL, which only the leader knows. Its keys are replicated, so each member reads its own.
+    void timeToLive(
+            Authorizer authorizer,
+            LeaseTimeToLiveRequest request,
+            Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
+        Callback<LeaseTimeToLiveResponse> known = Callback.onTheWayTo(callback, response -> {
+            Runnable addKeys = () -> work.later(callback, () -> addKeys(authorizer, response, callback));
+            if (!request.getKeys() || response.getGrantedTTL() == 0) {
+                callback.done(StreamedResponse.complete(response));
+            } else if (engine.machine().leases().isPrimary()) {
+                addKeys.run();
+            } else {
+                requests.afterLinearization(callback, addKeys);
+            }
+        });
         requests.enter(
                 authorizer,
                 Authorization::somebody,
                 callback,
-                _ -> engine.leaseRouter().timeToLive(request, known));
+                _ -> engine.leaseRouter().timeToLive(request.toBuilder().clearKeys().build(), known));
     }
 
-    private static List<byte[]> keys(LeaseTimeToLiveResponse response) {
-        return response.getKeysList().stream().map(ByteString::toByteArray).toList();
+    /// Completes a response with the lease's keys, if the caller may read them all.
+    private void addKeys(
+            Authorizer authorizer,
+            LeaseTimeToLiveResponse response,
+            Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
+        var store = engine.machine().store();
+        var lessor = engine.machine().leases();
+        long id = response.getID();
+        var grantRevision = lessor.grantRevision(id);
+        var keys = grantRevision == null ? null : new LeaseKeys(store, work, id, grantRevision);
+        if (keys == null || !lessor.exists(id)) {
+            callback.done(StreamedResponse.complete(
+                    LeaseTimeToLiveResponse.newBuilder().setID(id).setTTL(-1).build()));
+            return;
+        }
+        boolean streamed = keys.bytes() > store.limits().listedBytes();
+        var complete = response.toBuilder();
+        if (!streamed) {
+            keys.forEach(key -> complete.addKeys(UnsafeByteOperations.unsafeWrap(key)));
+        }
+        if (keys.revision() < store.view().compactRevision()) {
+            work.later(callback, () -> addKeys(authorizer, response, callback)); // the keys may be incomplete
+            return;
+        }
+        var gap = new ResponseOutline.Gap(0, keys.number(), keys.bytes());
+        var result = streamed
+                ? new StreamedResponse<>(new ResponseOutline<>(response, List.of(gap)), keys)
+                : StreamedResponse.complete(complete.build());
+        Iterable<byte[]> listed = streamed
+                ? keys
+                : complete.getKeysList().stream().map(ByteString::toByteArray).toList();
+        requests.enter(authorizer, needs -> needs.leasedKeys(listed), callback, _ -> callback.done(result));
+    }
+
+    /// Reports a lease to a peer, in one message. Only etcd members and older Cetera members request the keys.
+    void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        if (!request.getKeys()) {
+            callback.done(engine.leaseRouter().timeToLiveHere(request));
+            return;
+        }
+        work.later(callback, () -> {
+            var size = new Attachments(engine.machine().store()).size(request.getID());
+            var grant = engine.sortMemory()
+                    .tryAcquireAll(size.keys() * LISTED_KEY_BYTES + size.keyBytes() * LISTED_KEY_COPIES);
+            if (grant == null) {
+                callback.refused(Refusal.ANSWER_TOO_LARGE);
+                return;
+            }
+            try {
+                callback.done(engine.leaseRouter().timeToLiveHere(request));
+            } finally {
+                grant.release().run();
+            }
+        });
     }
 
     /// Lists the leases on a worker, because the calling thread may be an event loop. There can be very many, and

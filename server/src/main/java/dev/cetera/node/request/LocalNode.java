@@ -342,7 +342,7 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+    public void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
         handlers.leases().timeToLive(authorizer, request, callback);
     }
 
@@ -369,8 +369,8 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
-        return engine.leaseRouter().timeToLiveHere(request);
+    public void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        handlers.leases().timeToLiveHere(request, callback);
     }
 
     @Override

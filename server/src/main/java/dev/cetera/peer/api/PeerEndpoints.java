@@ -13,6 +13,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.leasepb.LeaseInternalRequest;
 import dev.cetera.api.leasepb.LeaseInternalResponse;
@@ -214,16 +215,24 @@ public final class PeerEndpoints {
             reply.accept(malformedRequest());
             return;
         }
-        onceCaughtUp(reply, () -> {
-            var found = node.timeToLiveHere(parsed.getLeaseTimeToLiveRequest());
-            if (found.getGrantedTTL() == 0) {
-                reply.accept(noSuchLease());
-                return;
+        var respond = new Callback<LeaseTimeToLiveResponse>() {
+            @Override
+            public void done(LeaseTimeToLiveResponse found) {
+                if (found.getGrantedTTL() == 0) {
+                    reply.accept(noSuchLease());
+                    return;
+                }
+                var response = LeaseInternalResponse.newBuilder()
+                        .setLeaseTimeToLiveResponse(found.toBuilder().setHeader(ResponseHeader.getDefaultInstance()));
+                reply.accept(new Response(200, Response.PROTOBUF, response.build().toByteString(), Map.of()));
             }
-            var response = LeaseInternalResponse.newBuilder()
-                    .setLeaseTimeToLiveResponse(found.toBuilder().setHeader(ResponseHeader.getDefaultInstance()));
-            reply.accept(new Response(200, Response.PROTOBUF, response.build().toByteString(), Map.of()));
-        });
+
+            @Override
+            public void refused(Refusal why) {
+                reply.accept(Response.error(500, why.text()));
+            }
+        };
+        onceCaughtUp(reply, () -> node.timeToLiveHere(parsed.getLeaseTimeToLiveRequest(), respond));
     }
 
     private void onceCaughtUp(Consumer<Response> reply, Runnable then) {

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.ResponseOp;
@@ -99,6 +100,7 @@ record ResponseLayout(List<Section> sections, long size) {
                 case RangeResponse _ -> RangeResponse.KVS_FIELD_NUMBER;
                 case DeleteRangeResponse _ -> DeleteRangeResponse.PREV_KVS_FIELD_NUMBER;
                 case PutResponse _ -> PutResponse.PREV_KV_FIELD_NUMBER;
+                case LeaseTimeToLiveResponse _ -> LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER;
                 default -> throw new IllegalArgumentException("not the response of an operation");
             };
             var encoded = response.toByteString();

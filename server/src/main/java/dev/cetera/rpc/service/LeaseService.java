@@ -11,6 +11,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.RequestInterceptor;
@@ -39,7 +40,7 @@ final class LeaseService {
                         .stream(
                                 LeaseGrpc.getLeaseKeepAliveMethod(),
                                 new KeepAliveStream(node, limits.maxMessageBytes(), interceptor))
-                        .unary(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
+                        .streamedUnary(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
                         .unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.parser(), this::leases)
                         .build();
     }
@@ -64,14 +65,15 @@ final class LeaseService {
                                 .build()));
     }
 
-    private void timeToLive(Node node, LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+    private void timeToLive(
+            Node node, LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
         node.leaseTimeToLive(
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
-                                .build()));
+                        done -> done.with(done.message().toBuilder()
+                                .setHeader(headers.complete(done.message().getHeader()))
+                                .build())));
     }
 
     private void leases(Node node, LeaseLeasesRequest request, Callback<LeaseLeasesResponse> callback) {

@@ -5,6 +5,7 @@ import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ReleaseGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
@@ -38,7 +39,8 @@ public final class Services extends HandlerRegistry {
     private static final Set<String> CHUNKED_METHODS = Set.of(
             KVGrpc.getRangeMethod().getFullMethodName(),
             KVGrpc.getTxnMethod().getFullMethodName(),
-            KVGrpc.getDeleteRangeMethod().getFullMethodName());
+            KVGrpc.getDeleteRangeMethod().getFullMethodName(),
+            LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName());
 
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final List<ServerServiceDefinition> services;

@@ -14,8 +14,8 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An outgoing `WatchResponse`, or a part of one. It owns only the fields before `events`. The encoded events are shared
-/// by all recipients and are copied at most once, into the transport's buffer. Immutable.
+/// An outgoing `WatchResponse`, or a part of one. It owns only the fields before `events`. The encoded events are
+/// shared by all recipients and are copied at most once, into the transport's buffer. Immutable.
 final class WatchMessage {
     private static final int HEADER = 1;
     private static final int WATCH_ID = 2;
