@@ -145,11 +145,20 @@ public final class IndexDirectory {
         /// Makes the run durable and returns it, or null if it has no entry.
         @Nullable
         Run finish() throws IOException {
+            return finish(true);
+        }
+
+        /// @param synced false for a run that no checkpoint will name
+        @Nullable
+        Run finish(boolean synced) throws IOException {
             var footer = writer.finish();
             if (footer == null) {
                 return null;
             }
-            disk.syncDirectory(path);
+            if (synced) {
+                file.sync();
+                disk.syncDirectory(path);
+            }
             var root = Run.read(file, footer.root());
             if (root == null) {
                 throw damaged(file.path(), footer.root().offset());

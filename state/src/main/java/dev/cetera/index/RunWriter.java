@@ -131,7 +131,7 @@ final class RunWriter {
         }
     }
 
-    /// Completes and syncs the file. Returns null, without writing anything, if no entry was added.
+    /// Completes the file, without a final sync. Returns null, without writing anything, if no entry was added.
     @Nullable
     Footer finish() throws IOException {
         if (entries == 0) {
@@ -143,7 +143,6 @@ final class RunWriter {
         var footer = new Footer(entries, write(levels.getLast()));
         buffer.bytes(footer.encode(), 0, Footer.BYTES);
         flush();
-        file.sync();
         return footer;
     }
 }

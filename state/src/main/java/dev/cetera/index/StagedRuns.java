@@ -30,30 +30,28 @@ final class StagedRuns {
 
     /// Writes a memtable, which must have an entry of the revision.
     void add(MemTable.Root table) throws IOException {
-        runs.addFirst(write(List.of(table)));
+        runs.addFirst(write(List.of(table), false));
         for (long count = ++added; count % FAN_IN == 0; count /= FAN_IN) {
-            mergeNewest(FAN_IN);
+            mergeNewest(FAN_IN, false);
         }
     }
 
-    /// Merges all runs into one.
+    /// Merges all runs into one, which is the only one that is made durable.
     void mergeAll() throws IOException {
-        if (runs.size() > 1) {
-            mergeNewest(runs.size());
-        }
+        mergeNewest(runs.size(), true);
     }
 
-    private void mergeNewest(int count) throws IOException {
-        runs.add(count, write(runs.subList(0, count)));
+    private void mergeNewest(int count, boolean synced) throws IOException {
+        runs.add(count, write(runs.subList(0, count), synced));
         for (int i = 0; i < count; i++) {
             deleteNewest();
         }
     }
 
-    private Run write(List<? extends Layer> inputs) throws IOException {
+    private Run write(List<? extends Layer> inputs, boolean synced) throws IOException {
         try (var output = directory.create()) {
             var _ = new Merge(inputs, output, NOTHING_PURGED).step(Long.MAX_VALUE);
-            var run = output.finish();
+            var run = output.finish(synced);
             if (run == null) {
                 throw new IllegalStateException("a staged run has no entry");
             }
