@@ -58,8 +58,9 @@ final class BlockBuilder {
     /// @param offset the block's position in its file
     BlockPointer finish(ByteWriter out, long offset) throws IOException {
         int start = out.size();
-        int prefix = keys.getFirst().commonPrefix(keys.getLast());
-        out.fixed32(kind).fixed32(keys.size()).fixed32(prefix).bytes(keys.getFirst().bytes(), 0, prefix);
+        var first = keys.getFirst().loaded();
+        int prefix = keys.size() == 1 ? first.length() : first.commonPrefix(keys.getLast());
+        out.fixed32(kind).fixed32(keys.size()).fixed32(prefix).bytes(first.bytes(), 0, prefix);
         int elementAt = Block.HEADER_BYTES + prefix + keys.size() * Integer.BYTES;
         for (int i = 0; i < keys.size(); i++) {
             int suffix = keys.get(i).length() - prefix;
@@ -68,7 +69,8 @@ final class BlockBuilder {
         }
         for (int i = 0; i < keys.size(); i++) {
             int suffix = keys.get(i).length() - prefix;
-            out.varint(suffix).bytes(keys.get(i).bytes(), prefix, suffix);
+            var key = i == 0 || suffix == 0 ? first : keys.get(i);
+            out.varint(suffix).bytes(key.bytes(), prefix, suffix);
             out.bytes(bodies.array(), bodyStart(i), bodyEnds[i] - bodyStart(i));
         }
         int length = out.size() - start;

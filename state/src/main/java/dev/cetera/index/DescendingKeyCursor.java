@@ -77,7 +77,9 @@ public final class DescendingKeyCursor {
     private @Nullable EntryKey lastKey() throws IOException {
         EntryKey last = null;
         for (int i = 0; i < cursors.length; i++) {
-            int order = !cursors[i].isValid() ? -1 : last == null ? 1 : cursors[i].key().compare(last);
+            int order = !cursors[i].isValid()
+                    ? -1
+                    : last == null ? 1 : cursors[i].key().compare(last);
             if (order > 0) {
                 last = cursors[i].key();
                 Arrays.fill(onKey, 0, i, false);

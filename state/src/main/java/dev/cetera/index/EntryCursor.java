@@ -1,7 +1,6 @@
 package dev.cetera.index;
 
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -45,6 +45,11 @@ final class EntryKey {
         return stored.length == length ? stored : Arrays.copyOf(stored, length);
     }
 
+    /// Returns this key with all its bytes in memory.
+    EntryKey loaded() throws IOException {
+        return source == null ? this : of(bytes());
+    }
+
     /// Returns the first bytes of this key.
     EntryKey prefix(int bytes) {
         return bytes <= head.length ? of(Arrays.copyOf(head, bytes)) : new EntryKey(head, bytes, source);

@@ -1,9 +1,9 @@
 package dev.cetera.index;
 
-import java.util.List;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The index at one time. Immutable. A thread other than the applier must [#retain] it while it reads.

@@ -20,7 +20,14 @@ public final class KeyCursor {
 
     /// @param lastSub the last sub revision of `at` that it sees
     /// @param skipAfter the number of consecutive deleted keys after which it tries to skip ahead
-    KeyCursor(IndexSnapshot snapshot, MergingCursor entries, byte[] first, byte[] end, long at, int lastSub, int skipAfter) {
+    KeyCursor(
+            IndexSnapshot snapshot,
+            MergingCursor entries,
+            byte[] first,
+            byte[] end,
+            long at,
+            int lastSub,
+            int skipAfter) {
         this.snapshot = snapshot;
         this.entries = entries;
         this.first = first;

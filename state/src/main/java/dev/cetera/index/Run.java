@@ -128,7 +128,9 @@ final class Run implements Layer {
         var head = block.key(i);
         int length = block.keyLength(i);
         var original = length == head.length ? null : block.originalFor(length);
-        return original == null ? EntryKey.of(head) : new EntryKey(head, length, () -> stored(original).key(i));
+        return original == null
+                ? EntryKey.of(head)
+                : new EntryKey(head, length, () -> stored(original).key(i));
     }
 
     @Override

@@ -39,6 +39,8 @@ final class RunWriter {
     private int[] hashes = new int[64];
 
     private int hashCount;
+
+    /// The only long key that stays in memory.
     private EntryKey lastKey = EntryKey.EMPTY;
     private long entries;
     private long written;
@@ -54,28 +56,31 @@ final class RunWriter {
         var leaf = levels.getFirst();
         body.clear();
         Block.encodeVersion(body, version);
-        boolean sameKey = entries > 0 && key.isSameAs(lastKey);
-        if (leaf.builder.count() > 0 && !leaf.builder.fits(key, body, blockBytes)) {
+        var loaded = key.loaded();
+        boolean sameKey = entries > 0 && loaded.isSameAs(lastKey);
+        if (leaf.builder.count() > 0 && !leaf.builder.fits(loaded, body, blockBytes)) {
             finishBlock(0);
         }
         if (leaf.builder.count() == 0) {
-            leaf.separator = sameKey ? new Separator(key, version.main(), version.sub()) : shortestSeparator(key);
+            leaf.separator = sameKey
+                    ? new Separator(key, version.main(), version.sub())
+                    : shortestSeparator(key, lastKey.commonPrefix(loaded));
         }
         if (!sameKey || hashCount == 0) {
             if (hashCount == hashes.length) {
                 hashes = Arrays.copyOf(hashes, 2 * hashCount);
             }
-            hashes[hashCount++] = BloomFilter.hash(key.bytes());
+            hashes[hashCount++] = BloomFilter.hash(loaded.bytes());
         }
         int delta = version.delta();
         leaf.builder.add(key, body, delta, (long) delta * key.length(), version.main(), version.main());
-        lastKey = key;
+        lastKey = loaded;
         entries++;
     }
 
     /// Returns the shortest position that is above the previous key and at most `key`.
-    private Separator shortestSeparator(EntryKey key) throws IOException {
-        int length = Math.min(key.length(), lastKey.commonPrefix(key) + 1);
+    private static Separator shortestSeparator(EntryKey key, int commonPrefix) {
+        int length = Math.min(key.length(), commonPrefix + 1);
         return new Separator(key.prefix(length), Long.MAX_VALUE, Integer.MAX_VALUE);
     }
 

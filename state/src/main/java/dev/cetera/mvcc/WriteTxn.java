@@ -122,7 +122,7 @@ public final class WriteTxn implements AutoCloseable {
         boolean more = live.next();
         for (long size = 0; more && size < Math.min(maxBytes, DELETE_BATCH_BYTES); more = live.next()) {
             found.add(new Found(live.key(), live.version()));
-            size += CHANGE_BYTES + live.key().length;
+            size += CHANGE_BYTES + live.keyLength();
         }
         var next = more ? IndexKeys.strip(live.key(), IndexKeys.KEY_PREFIX_BYTES) : null;
         for (var each : found) {

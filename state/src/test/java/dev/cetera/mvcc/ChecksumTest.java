@@ -71,7 +71,8 @@ class ChecksumTest {
     void aDamagedRevisionDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
         fixture.compact();
         flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 7);
-        assertMismatchAt(300, () -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)));
+        assertMismatchAt(
+                300, () -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)));
     }
 
     @Test

@@ -392,7 +392,8 @@ class StoreModelTest {
                     continue;
                 }
                 var from = Math.max(1, each.view.compactRevision() + 1);
-                if (store.history(each.view, from, new History.Limits(1000, 1 << 20, Long.MAX_VALUE)) instanceof Outcome.Done(var history)) {
+                if (store.history(each.view, from, new History.Limits(1000, 1 << 20, Long.MAX_VALUE))
+                        instanceof Outcome.Done(var history)) {
                     var events = withoutThe(referenceStore.compactRevision, history.changes()).stream()
                             .mapToInt(changes -> changes.events().size());
                     var expected = each.log.stream()
@@ -419,12 +420,14 @@ class StoreModelTest {
             var from = random.nextLong(-1, referenceStore.revision + 3);
             checkFirstChange(from);
             if (from < referenceStore.compactRevision) {
-                assertThat(store.history(from, new History.Limits(5, 100, Long.MAX_VALUE))).isInstanceOf(Outcome.Refused.class);
+                assertThat(store.history(from, new History.Limits(5, 100, Long.MAX_VALUE)))
+                        .isInstanceOf(Outcome.Refused.class);
                 return;
             }
             var seen = new ArrayList<Changes>();
             for (var next = from; next <= referenceStore.revision; ) {
-                var found = (Outcome.Done<History>) store.history(next, new History.Limits(1 + random.nextInt(5), random.nextInt(100), Long.MAX_VALUE));
+                var found = (Outcome.Done<History>) store.history(
+                        next, new History.Limits(1 + random.nextInt(5), random.nextInt(100), Long.MAX_VALUE));
                 assertThat(found.value().next()).isGreaterThan(next);
                 seen.addAll(found.value().changes());
                 next = found.value().next();
@@ -569,8 +572,8 @@ class StoreModelTest {
             assertThat(file.get(Bucket.KEY, Revision.tombstoneKey(3, 0))).isNull();
             assertThat(file.get(Bucket.KEY, Revision.tombstoneKey(5, 0))).isNotNull();
         }
-        var history =
-                (Outcome.Done<History>) Store.restore(life.backend).store().history(5, new History.Limits(10, 100, Long.MAX_VALUE));
+        var history = (Outcome.Done<History>)
+                Store.restore(life.backend).store().history(5, new History.Limits(10, 100, Long.MAX_VALUE));
         assertThat(history.value().changes())
                 .containsExactly(new Changes(
                         5, List.of(new Event(Event.Type.DELETE, KeyValue.deleted(new byte[] {1}, 5)))));

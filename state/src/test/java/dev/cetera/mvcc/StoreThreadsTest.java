@@ -177,7 +177,8 @@ class StoreThreadsTest {
 
     private void readHistory(Random random) throws IOException {
         var from = Math.max(2, store.view().revision() - random.nextInt(20));
-        if (!(store.history(from, new History.Limits(1 + random.nextInt(10), 10_000, Long.MAX_VALUE)) instanceof Outcome.Done(var history))) {
+        if (!(store.history(from, new History.Limits(1 + random.nextInt(10), 10_000, Long.MAX_VALUE))
+                instanceof Outcome.Done(var history))) {
             assertThat(store.view().compactRevision()).isGreaterThan(from);
             return;
         }
