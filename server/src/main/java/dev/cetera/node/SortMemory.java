@@ -44,7 +44,10 @@ public final class SortMemory {
         this.maxBytes = maxBytes;
         this.time = time;
         this.timeoutNanos = timeoutNanos;
-        this.refusals = new RefusalLog("sorted ranges and lease keys for etcd members", "set a limit on ranges, read them in key order, ask a Cetera member for a lease's keys", time::nanos);
+        this.refusals = new RefusalLog(
+                "sorted ranges and lease keys for etcd members",
+                "set a limit on ranges, read them in key order, ask a Cetera member for a lease's keys",
+                time::nanos);
     }
 
     /// Returns a grant if that needs no wait, and otherwise null.

@@ -54,6 +54,9 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     private boolean closeDelivered;
     /// The source of a large range response, which is produced as the client consumes it.
     private ChunkedResponseSink.@Nullable Source chunkSource;
+    /// The size of the chunks that it has yet to produce.
+    private long remainingChunkBytes;
+
     /// Whether a chunk is being produced.
     private boolean awaitingChunk;
 
@@ -165,12 +168,22 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
         if (requestedResponses > 0 && chunkSource != null && !awaitingChunk) {
             awaitingChunk = true;
-            chunkSource.next(CHUNK_BYTES, new ChunkReceiver());
+            if (listener instanceof InProcessChannel.PartListener paced) {
+                paced.beforeChunk(remainingChunkBytes, () -> toCaller.execute(this::produceChunk));
+            } else {
+                produceChunk();
+            }
         }
         var end = status;
         if (end != null && responseQueue.isEmpty() && !closeDelivered) {
             closeDelivered = true;
             listener.onClose(end, trailers);
+        }
+    }
+
+    private void produceChunk() {
+        if (chunkSource != null) {
+            chunkSource.next(CHUNK_BYTES, new ChunkReceiver());
         }
     }
 
@@ -205,7 +218,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
                 if (from == null) {
                     return; // the response was dropped in the meantime
                 }
-                responseQueue.add(new Response(Arrays.copyOf(piece, length), false));
+                remainingChunkBytes -= length;
+                responseQueue.add(new Response(length == piece.length ? piece : Arrays.copyOf(piece, length), false));
                 if (last) {
                     chunkSource = null;
                     from.sent();
@@ -240,6 +254,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         public void send(int stream, int size, Source source) {
             toCaller.execute(() -> {
                 chunkSource = source;
+                remainingChunkBytes = size;
                 if (status == null) {
                     deliver();
                 } else {

@@ -38,6 +38,12 @@ public final class InProcessChannel {
         /// Receives a part that ends at a field boundary. It counts as one of the requested messages. The last part
         /// arrives as a message.
         void onPart(byte[] part);
+
+        /// Called before each chunk of a large unary response is read, which happens when the listener runs `produce`.
+        /// The chunk arrives as a message.
+        ///
+        /// @param remainingBytes the size of all further chunks
+        void beforeChunk(long remainingBytes, Runnable produce);
     }
 
     private volatile @Nullable HandlerRegistry services;

@@ -407,7 +407,8 @@ public final class FakeNode implements Node, AutoCloseable {
     public synchronized void leaseTimeToLive(
             LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
         answer(
-                Callback.<LeaseTimeToLiveResponse>onTheWayTo(callback, done -> callback.done(StreamedResponse.complete(done))),
+                Callback.<LeaseTimeToLiveResponse>onTheWayTo(
+                        callback, done -> callback.done(StreamedResponse.complete(done))),
                 LeaseTimeToLiveResponse.newBuilder()
                         .setID(request.getID())
                         .setTTL(leases.getOrDefault(request.getID(), -1L))

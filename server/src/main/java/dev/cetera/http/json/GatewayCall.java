@@ -55,6 +55,11 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
 
     private long previousReservedBytes;
 
+    /// Whether the response arrives in chunks, which then count in `chunks` and not in the response budget.
+    private volatile boolean chunked;
+
+    private @Nullable ChunkMemory chunks;
+
     GatewayCall(ChannelHandlerContext ctx, Gateway.CallContext callContext, Route<Q> route, ResponseSink responseSink) {
         this.ctx = ctx;
         this.callContext = callContext;
@@ -274,6 +279,9 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         memory.close();
         releaseResponseMemory();
         parts.drop();
+        if (chunks != null) {
+            chunks.close();
+        }
         cancelTimer(bodyDeadline);
         cancelTimer(deadline);
         resumeReading();
@@ -333,12 +341,28 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         receive(part, false);
     }
 
+    @Override
+    public void beforeChunk(long remainingBytes, Runnable produce) {
+        chunked = true;
+        ctx.executor().execute(() -> {
+            if (finished) {
+                return;
+            }
+            if (chunks == null) {
+                chunks = new ChunkMemory(callContext.memory().chunks(), ctx.executor(), this::refuseResponse);
+            }
+            chunks.beforeChunk(remainingBytes, produce);
+        });
+    }
+
     private void receive(byte[] message, boolean isLast) {
         // Reserve before the handoff, or the event loop's queue could hold an unbounded number of messages.
-        long bytes = message.length > ResponseMemoryBudget.FREE_BYTES ? message.length : 0;
-        if (callContext.answers().tryTake(bytes)) {
+        long bytes = !chunked && message.length > ResponseMemoryBudget.FREE_BYTES ? message.length : 0;
+        var budget = callContext.answers();
+        if (budget.tryTake(bytes)) {
             ctx.executor().execute(() -> deliver(message, bytes, isLast));
         } else {
+            callContext.memory().unsentRefusals().refused(budget.taken(), budget.limitBytes());
             ctx.executor().execute(this::refuseResponse);
         }
     }
@@ -346,6 +370,10 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     private void deliver(byte[] message, long bytes, boolean isLast) {
         if (finished) {
             callContext.answers().giveBack(bytes);
+            return;
+        }
+        if (chunks != null && !chunks.received(message.length)) {
+            refuseResponse();
             return;
         }
         previousReservedBytes += reservedBytes;
@@ -367,6 +395,9 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         if (!finished && call != null) {
             jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
             call.cancel("cannot buffer the response", null);
+            if (chunks != null) {
+                jsonResponse.discard();
+            }
         }
     }
 

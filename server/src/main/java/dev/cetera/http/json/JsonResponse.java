@@ -186,6 +186,14 @@ final class JsonResponse {
         cancelTimer(writeTimeout);
     }
 
+    /// Gives up the chunks of a unary response that have not been written, because their memory is no longer reserved.
+    void discard() {
+        heldChunk = null;
+        if (responseSink.isBegun()) {
+            disconnect();
+        }
+    }
+
     private void disconnect() {
         if (!responseSink.isOver()) {
             var _ = ctx.close();

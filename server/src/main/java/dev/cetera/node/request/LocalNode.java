@@ -342,7 +342,8 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
+    public void leaseTimeToLive(
+            LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
         handlers.leases().timeToLive(authorizer, request, callback);
     }
 

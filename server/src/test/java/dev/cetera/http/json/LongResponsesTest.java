@@ -4,9 +4,10 @@ import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
-import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.http.LazyValues;
 import dev.cetera.listener.TestServer;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.MemoryBudget;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.rpc.InProcessChannel;
@@ -21,6 +22,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -33,13 +35,14 @@ final class LongResponsesTest {
     /// The gateway in front of a node that answers as it is told.
     private static final class Served implements AutoCloseable {
         final TestServer server;
-        final ResponseMemoryBudget room;
+        final MemoryBudget chunks;
         private final HttpClient client = HttpClient.newHttpClient();
 
-        Served(long patienceMillis, long roomBytes) throws Exception {
-            room = new ResponseMemoryBudget(roomBytes);
+        Served(long patienceMillis) throws Exception {
+            var memory = ClientMemory.of(8 << 20, 8 << 20, 8 << 20, () -> 0);
+            chunks = memory.chunks();
             var calls = new InProcessChannel();
-            var gateway = new Gateway(calls, TestServer.LIMITS.maxMessageBytes(), patienceMillis, room);
+            var gateway = new Gateway(calls, TestServer.LIMITS.maxMessageBytes(), patienceMillis, memory);
             server = new TestServer(
                     ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(gateway.newHandler()));
             calls.serve(server.services);
@@ -73,7 +76,7 @@ final class LongResponsesTest {
 
     @Test
     void aListIsOneObjectThoughItIsMadeInPieces() throws Exception {
-        try (var served = new Served(60_000, 0)) {
+        try (var served = new Served(60_000)) {
             served.server.node.list = new LazyValues(5_000, 1_000);
             var answer =
                     JsonParser.parseString(served.post("/v3beta/kv/range", ALL)).getAsJsonObject();
@@ -87,7 +90,7 @@ final class LongResponsesTest {
 
     @Test
     void aListLacksNothingWhenItIsReadLate() throws Exception {
-        try (var served = new Served(60_000, 0)) {
+        try (var served = new Served(60_000)) {
             var list = new LazyValues(400, 50_000);
             served.server.node.list = list;
             try (var socket = served.asks()) {
@@ -109,24 +112,42 @@ final class LongResponsesTest {
     }
 
     @Test
-    void aListTakesRoomOnlyForWhatIsNotYetWritten() throws Exception {
-        long room = 2_000_000;
-        try (var served = new Served(60_000, room)) {
-            served.server.node.list = new LazyValues(30, 400_000);
-            var answer =
-                    JsonParser.parseString(served.post("/v3beta/kv/range", ALL)).getAsJsonObject();
-            assertThat(answer.getAsJsonArray("kvs")).hasSize(30);
-            await("all of the room is free", Duration.ofSeconds(30), () -> {
-                boolean free = served.room.tryTake(room);
-                served.room.giveBack(free ? room : 0);
-                return free;
-            });
+    void largeChunksWaitForMemoryAndReturnIt() throws Exception {
+        try (var served = new Served(60_000);
+                var account = served.chunks.open();
+                var caller = Executors.newSingleThreadExecutor()) {
+            var list = new LazyValues(30, 400_000);
+            served.server.node.list = list;
+            var other = account.reserve(() -> {});
+            assertThat(other.pin() && other.growTo(5 << 20)).isTrue();
+
+            var answer = caller.submit(() -> served.post("/v3beta/kv/range", ALL));
+            try {
+                await("the response waits", Duration.ofSeconds(30), () -> hasWaiter(served.chunks));
+                assertThat(list.given.get()).isZero();
+            } finally {
+                other.release();
+            }
+
+            var json = JsonParser.parseString(answer.get(30, TimeUnit.SECONDS));
+            assertThat(json.getAsJsonObject().getAsJsonArray("kvs")).hasSize(30);
+            await("the memory is returned", Duration.ofSeconds(30), () -> served.chunks.usedBytes() == 0);
+        }
+    }
+
+    /// A reservation that fits is not admitted while another one waits.
+    private static boolean hasWaiter(MemoryBudget budget) {
+        try (var account = budget.open()) {
+            var probe = account.reserve(() -> {});
+            boolean admitted = probe.admit(20 << 10);
+            probe.release();
+            return !admitted;
         }
     }
 
     @Test
     void aListThatCannotBeReadEndsItsCall() throws Exception {
-        try (var served = new Served(60_000, 0)) {
+        try (var served = new Served(60_000)) {
             var list = new LazyValues(5_000, 1_000);
             list.close();
             served.server.node.list = list;
@@ -140,7 +161,7 @@ final class LongResponsesTest {
 
     @Test
     void whatIsNotReadIsNotMadeAndWhoReadsNothingIsCutOff() throws Exception {
-        try (var served = new Served(300, 0)) {
+        try (var served = new Served(300)) {
             var list = new LazyValues(100_000, 1_000);
             served.server.node.list = list;
             try (var socket = served.asks()) {
@@ -153,7 +174,7 @@ final class LongResponsesTest {
 
     @Test
     void theReadsOfATransactionAndThePreviousValuesOfADeleteAreStreamed() throws Exception {
-        try (var served = new Served(60_000, 0)) {
+        try (var served = new Served(60_000)) {
             served.server.node.list = new LazyValues(2_000, 1_000);
             var put = "{\"request_put\":{\"key\":\"YQ==\"}}";
             var txn = served.post("/v3beta/kv/txn", "{\"success\":[{\"request_range\":" + ALL + "}," + put + "]}");
