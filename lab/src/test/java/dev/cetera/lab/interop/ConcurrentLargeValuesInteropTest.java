@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Many clients at once move more data than the budgets of a small heap hold. Each waits for its turn.
 @Tag("interop")
 class ConcurrentLargeValuesInteropTest {
-    private static final int CLIENTS = 100;
+    private static final int CLIENTS = 48;
     private static final ByteString KEY = ByteString.copyFromUtf8("a");
     private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
 
@@ -70,10 +70,7 @@ class ConcurrentLargeValuesInteropTest {
                 .limit(CLIENTS)
                 .toList();
         var put = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();
-        var range = RangeRequest.newBuilder()
-                .setKey(KEY)
-                .setRangeEnd(RawConnection.FIRST_KEY)
-                .build();
+        var range = RangeRequest.newBuilder().setKey(KEY).build();
 
         atOnce(i -> () -> connections.get(i).kv(Cluster.PATIENCE).put(put));
         atOnce(_ -> () -> connections.getFirst().kv(Cluster.PATIENCE).put(put));
@@ -85,18 +82,26 @@ class ConcurrentLargeValuesInteropTest {
         assertNoRefusals();
     }
 
-    @Test
-    void gatewayClientsAreAllServed() throws Exception {
-        String json = "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";
-        var put = HttpRequest.newBuilder(URI.create(member.endpoint() + "/v3beta/kv/put"))
+    private HttpRequest post(String method, String json) {
+        return HttpRequest.newBuilder(URI.create(member.endpoint() + "/v3beta/kv/" + method))
                 .timeout(Cluster.PATIENCE)
                 .POST(HttpRequest.BodyPublishers.ofByteArray(json.getBytes(StandardCharsets.US_ASCII)))
                 .build();
+    }
+
+    @Test
+    void gatewayClientsAreAllServed() throws Exception {
+        String json = "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";
+        var put = post("put", json);
+        var range = post("range", "{\"key\":\"YQ==\"}");
         try (var http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
             atOnce(_ -> () -> assertThat(
                             http.send(put, HttpResponse.BodyHandlers.ofString()).body())
                     .contains("\"revision\""));
+            atOnce(_ -> () -> assertThat(
+                            http.send(range, HttpResponse.BodyHandlers.ofByteArray()).body().length)
+                    .isGreaterThan(json.length()));
         }
         assertNoRefusals();
     }

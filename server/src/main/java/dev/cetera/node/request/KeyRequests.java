@@ -141,24 +141,36 @@ final class KeyRequests {
     private void readNow(
             Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
-        var spec = RangeRequests.spec(request);
         if (isList(request)) {
-            switch (RangeCursor.open(store, spec)) {
-                case Outcome.Done<RangeCursor>(var cursor) ->
-                    responses.range(cursor, Callback.onTheWayTo(callback, list -> {
-                        var closing = CursorResponses.onFailure(cursor::close, callback);
-                        authorizer.leave(under, needs -> needs.range(request), closing, list);
-                    }));
-                case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
-            }
+            readWithCursor(authorizer, under, request, callback);
             return;
         }
-        switch (machine.read(spec)) {
+        switch (machine.read(RangeRequests.spec(request))) {
+            case Outcome.Done<RangeBatch.Result>(var found) when isLarge(found) ->
+                readWithCursor(authorizer, under, request, callback);
             case Outcome.Done<RangeBatch.Result>(var found) -> {
                 var response = new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count());
                 authorizer.leave(under, needs -> needs.range(request), callback, response);
             }
             case Outcome.Refused<RangeBatch.Result>(var why) -> callback.refused(why);
+        }
+    }
+
+    /// Returns whether a single key-value must be streamed, so that its response can wait for memory.
+    private boolean isLarge(RangeBatch.Result found) {
+        return !found.kvs().isEmpty() && found.kvs().getFirst().listedBytes() > responses.listedBytes();
+    }
+
+    private void readWithCursor(
+            Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
+            throws IOException {
+        switch (RangeCursor.open(store, RangeRequests.spec(request))) {
+            case Outcome.Done<RangeCursor>(var cursor) ->
+                responses.range(cursor, Callback.onTheWayTo(callback, list -> {
+                    var closing = CursorResponses.onFailure(cursor::close, callback);
+                    authorizer.leave(under, needs -> needs.range(request), closing, list);
+                }));
+            case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
         }
     }
 
