@@ -307,7 +307,9 @@ final class RequestAdmission {
         boolean open(boolean endStream) {
             if (kind == CallKind.SHORT) {
                 // The call joins the queue at its first frame, which declares its length.
-                return callReservation.admit(baseBytes) || waitingReservation().growTo(baseBytes);
+                return callReservation.admit(baseBytes)
+                        || waitingReservation().growTo(baseBytes)
+                        || callReservation.growTo(baseBytes);
             }
             boolean waitsIndefinitely = kind == CallKind.STREAMING || (kind == CallKind.LONG_LIVED && endStream);
             return (!waitsIndefinitely || callReservation.pin()) && callReservation.growTo(baseBytes);
@@ -342,16 +344,19 @@ final class RequestAdmission {
             if (!first) {
                 return held == null ? callReservation.growTo(needed) : hold(held, data, endStream);
             }
-            if (callReservation.admit(needed)) {
-                admitted();
-                return true;
+            if (!callReservation.admit(needed)) {
+                var frames = new ArrayList<HeldFrame>();
+                if (waitingReservation().pin() && hold(frames, data, endStream)) {
+                    held = frames;
+                    callReservation.shrinkTo(0);
+                    callReservation.await(needed, ctx.executor(), this::waited);
+                    return true;
+                }
+                if (!callReservation.growTo(needed)) { // it cannot wait, so stalled calls give way at once
+                    return false;
+                }
             }
-            held = new ArrayList<>();
-            if (!waitingReservation().pin() || !hold(held, data, endStream)) {
-                return false;
-            }
-            callReservation.shrinkTo(0);
-            callReservation.await(needed, ctx.executor(), this::waited);
+            admitted();
             return true;
         }
 

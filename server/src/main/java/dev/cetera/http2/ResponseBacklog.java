@@ -60,11 +60,11 @@ final class ResponseBacklog {
         }
     }
 
-    /// Returns whether the unsent bytes are far above the level at which calls are queued, and this connection
-    /// contributes to that. The caller then refuses a call, which this counts.
+    /// Returns whether the unsent bytes are far above the level at which calls are queued. That level is twice as high
+    /// for a connection that has few itself. The caller then refuses a call, which this counts.
     boolean isOverloaded() {
-        if (unsent.get() < UNSENT_ALLOWANCE_BYTES
-                || allUnsent.get() <= TOTAL_UNSENT_THRESHOLD + TOTAL_UNSENT_THRESHOLD / 2) {
+        int halves = unsent.get() < UNSENT_ALLOWANCE_BYTES ? 6 : 3;
+        if (allUnsent.get() <= TOTAL_UNSENT_THRESHOLD / 2 * halves) {
             return false;
         }
         refusals.refused(allUnsent.get(), TOTAL_UNSENT_THRESHOLD);

@@ -211,6 +211,7 @@ public final class MemoryBudget {
                 }
             }
             for (var reservation : evicted) {
+                queue.evicted(now);
                 refused();
                 reservation.notifyEviction();
             }

@@ -2,7 +2,6 @@ package dev.cetera.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
-import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -15,11 +14,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The queue is served when the budget's usage falls. It is also polled, because the pool does not report what other
 /// budgets return. While it does not move, it evicts stalled reservations, and in the end refuses its waiters.
+/// For a while after an eviction the newest waiter is first: the older ones are likely to stall too, and each would
+/// delay it again.
 ///
 /// Thread-safe. Its lock is taken before that of an account, never after.
 final class WaitQueue {
     /// The time without an admission after which all waiters are refused.
     static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /// The time without an admission after which stalled reservations are evicted. It outlasts a pause of a client.
+    static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long NEWEST_FIRST_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long POLL_MILLIS = 100;
 
@@ -30,13 +36,16 @@ final class WaitQueue {
     private final AtomicBoolean woken = new AtomicBoolean();
 
     @GuardedBy("this")
-    private Queue<Waiter> waiters = new ArrayDeque<>();
+    private ArrayDeque<Waiter> waiters = new ArrayDeque<>();
 
     @GuardedBy("this")
     private long progressNanos;
 
     @GuardedBy("this")
     private boolean polling;
+
+    /// The time of the last eviction, or null.
+    private volatile @Nullable Long evictionNanos;
 
     /// The event loop that serves the queue; null while the queue is empty.
     private volatile @Nullable ScheduledExecutorService server;
@@ -63,6 +72,10 @@ final class WaitQueue {
         wake();
     }
 
+    void evicted(long nowNanos) {
+        evictionNanos = nowNanos;
+    }
+
     /// Has the queue served soon. Takes no lock, so an account may call it.
     void wake() {
         var loop = server;
@@ -83,16 +96,19 @@ final class WaitQueue {
         woken.set(false);
         var remaining = new ArrayDeque<Waiter>();
         long blockedFrom = Long.MAX_VALUE;
-        for (var waiter : waiters) {
+        var evicted = evictionNanos;
+        boolean newestFirst = evicted != null && budget.now() - evicted < NEWEST_FIRST_NANOS;
+        var kept = newestFirst ? remaining.reversed() : remaining;
+        for (var waiter : newestFirst ? waiters.reversed() : waiters) {
             if (waiter.reservation().isReleased()) {
                 finish(waiter, false);
             } else if (waiter.bytes() >= blockedFrom) {
-                remaining.add(waiter);
+                kept.addLast(waiter);
             } else if (waiter.reservation().tryAdmit(waiter.bytes())) {
                 progressNanos = budget.now();
                 finish(waiter, true);
             } else {
-                remaining.add(waiter);
+                kept.addLast(waiter);
                 if (budget.waitsForAll(waiter.bytes())) {
                     blockedFrom = Math.min(waiter.bytes(), MemoryBudget.SMALL_BYTES + 1);
                 }
@@ -119,7 +135,7 @@ final class WaitQueue {
             waiters.forEach(waiter -> finish(waiter, false));
             waiters.clear();
             server = null;
-        } else if (stuckNanos >= MemoryBudget.STALL_NANOS) {
+        } else if (stuckNanos >= STUCK_NANOS) {
             budget.evictStalled();
         }
         var loop = server;

@@ -2,6 +2,7 @@ package dev.cetera.http2;
 
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
@@ -16,6 +17,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.http.LazyValues;
 import dev.cetera.listener.TestServer;
+import dev.cetera.memory.ClientMemory;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.node.Callback;
 import dev.cetera.node.FakeNode;
@@ -352,8 +354,19 @@ final class Http2StreamWriterTest {
     }
 
     @Test
+    void farBeyondTheLimitEvenAnIdleConnectionIsRefusedAllButSmallReads() {
+        var kv = KVGrpc.newBlockingStub(server.channel()).withDeadlineAfter(LONG);
+        server.leaveUnsentElsewhere(4 * ClientMemory.UNSENT_BYTES);
+        putValue(100);
+        assertThat(kv.range(ALL).getKvsCount()).isOne();
+        putValue(100_000);
+        assertThatThrownBy(() -> kv.range(ALL)).hasMessageEndingWith(Refusal.TOO_MANY_REQUESTS.text());
+        assertThat(server.memory().unsentRefusals().count()).isOne();
+    }
+
+    @Test
     void whenMemoryIsShortTheyAreFewer() throws Exception {
-        server.leaveUnsentElsewhere(Long.MAX_VALUE / 2);
+        server.leaveUnsentElsewhere(2 * ClientMemory.UNSENT_BYTES);
         onlyTheFirstPutsWait(3);
     }
 
@@ -361,7 +374,7 @@ final class Http2StreamWriterTest {
     void whenMemoryIsShortOneMayWaitWhateverItsSize() throws Exception {
         server.close();
         server = new TestServer(new RpcLimits(4, 2 << 20));
-        server.leaveUnsentElsewhere(Long.MAX_VALUE / 2);
+        server.leaveUnsentElsewhere(2 * ClientMemory.UNSENT_BYTES);
         putLargeValue();
         var unread = asksForAll();
         await("the list is asked for", LONG, () -> listsAskedFor() == 1);

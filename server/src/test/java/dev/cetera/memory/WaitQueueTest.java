@@ -95,13 +95,14 @@ class WaitQueueTest {
     }
 
     @Test
-    void aStuckQueueEvictsStalledReservations() {
+    void aStuckQueueEvictsStalledReservationsAndAdmitsTheNewestWaiter() {
         var _ = ask("stalled", 7 * MIB);
-        var _ = ask("waiting", 6 * MIB);
-        pass(MemoryBudget.STALL_NANOS / 2);
+        var _ = ask("older", 6 * MIB);
+        var _ = ask("newest", 6 * MIB);
+        pass(WaitQueue.STUCK_NANOS / 2);
         assertThat(events).containsExactly("stalled");
-        pass(MemoryBudget.STALL_NANOS / 2);
-        assertThat(events).containsExactly("stalled", "stalled evicted", "waiting");
+        pass(WaitQueue.STUCK_NANOS / 2);
+        assertThat(events).containsExactly("stalled", "stalled evicted", "newest");
     }
 
     @Test

@@ -57,7 +57,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Fills the budgets of a member with the smallest planned heap, and keeps each full while it fills the next.
 ///
-/// It fills the state (with the key index and roles), watchers, streams, buffered responses, chunks, events, requests
+/// It fills the state (with the key index and roles), watchers, streams, chunks, events, requests
 /// and connections, and with them the pool. Its writes also cycle the event ring and the recent log. It does not
 /// fill the budgets that need a second member or a stalled disk, nor those for the peer port, gateway responses,
 /// deletes, tokens and the v2 history.
@@ -68,8 +68,8 @@ class HeapPlanInteropTest {
     private static final int LARGE_KEYS = 60;
     private static final int TXN_OPS = 1000;
 
-    /// The memtables and the cache of the key index.
-    private static final long INDEX_BYTES = 28 * MIB;
+    /// The long keys that fill the memtables and the cache of the key index.
+    private static final int INDEX_KEYS = 30_000;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -122,11 +122,11 @@ class HeapPlanInteropTest {
 
         cluster.eventually("one scrape shows all budgets full", () -> {
             var now = scrape();
-            assertThat(now.value("cetera_memory_pool_limit_bytes")).isEqualTo(36 * MIB);
-            return now.value("cetera_memory_pool_used_bytes") > 35 * MIB
-                    && now.used("state") > 63 * MIB
-                    && now.used("watchers") > 15 * MIB
-                    && now.used("streams") > 15 * MIB
+            assertThat(now.value("cetera_memory_pool_limit_bytes")).isEqualTo(84 * MIB);
+            return now.value("cetera_memory_pool_used_bytes") > 83 * MIB
+                    && now.used("state") > 102 * MIB
+                    && now.used("watchers") > 13 * MIB
+                    && now.used("streams") > MIB
                     && now.used("events") >= 3 * MIB
                     && now.used("requests") > 4 * MIB
                     && now.used("chunks") >= MIB
@@ -139,7 +139,8 @@ class HeapPlanInteropTest {
         assertThat(countKeys()).isEqualTo(keys);
 
         endLoad();
-        cluster.eventually("the pool is returned", () -> scrape().value("cetera_memory_pool_used_bytes") == 0);
+        cluster.eventually(
+                "only the state borrows", () -> scrape().value("cetera_memory_pool_used_bytes") <= 72 * MIB);
         var kv = evidence.closing(new RawConnection(member)).kv(Cluster.PATIENCE);
         var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
                 .setKey(longKey(0))
@@ -157,9 +158,8 @@ class HeapPlanInteropTest {
     }
 
     /// Adds keys until the index has its largest share of the state, and overwrites them to fill its cache.
-    private void fillIndex() throws IOException, InterruptedException {
-        while (scrape().used("state") < INDEX_BYTES) {
-            assertThat(keys).isLessThan(100_000);
+    private void fillIndex() {
+        while (keys < INDEX_KEYS) {
             cluster.eventually("keys are added", () -> addKeys().isOk());
         }
         for (int i = 0; i < keys; i += TXN_OPS) {
@@ -171,7 +171,7 @@ class HeapPlanInteropTest {
     private void fillRoles() {
         var status = Status.OK;
         for (int i = 0; status.isOk(); i++) {
-            assertThat(i).as("roles").isLessThan(128);
+            assertThat(i).as("roles").isLessThan(200);
             status = addRole("role" + i);
         }
         assertThat(status.getDescription()).isEqualTo(Refusal.NO_MEMORY.text());
@@ -225,10 +225,10 @@ class HeapPlanInteropTest {
 
     /// Uses a connection for each range, because a connection that is not read holds only one chunk.
     private void fillChunks() throws Exception {
-        for (int sent = 0; scrape().refusals("chunks") == 0; sent++) {
-            assertThat(sent).as("unread ranges").isLessThan(16);
+        for (int i = 0; i < 4; i++) {
             sendWithoutReading(connect(), KVGrpc.getRangeMethod(), largeRange());
         }
+        cluster.eventually("unread chunks are evicted", () -> scrape().refusals("chunks") > 0);
     }
 
     private void fillRequests() throws Exception {
@@ -243,7 +243,7 @@ class HeapPlanInteropTest {
     }
 
     private void fillConnections() throws IOException {
-        // Without the pool, the member would accept 3,242.
+        // Without the pool, the member would accept 8,419.
         for (int i = 0; i < 400; i++) {
             var _ = socket();
         }

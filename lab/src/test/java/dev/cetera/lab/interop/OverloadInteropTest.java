@@ -91,7 +91,7 @@ class OverloadInteropTest {
     }
 
     @Test
-    void manyLargeRequestsAreRefused() throws Exception {
+    void manyLargeRequestsWaitAndStalledOnesGiveWay() throws Exception {
         var cluster = start(1);
         var member = cluster.member(0);
         var request = PutRequest.newBuilder().setKey(KEY).setValue(MEGABYTE).build();
@@ -173,7 +173,7 @@ class OverloadInteropTest {
         var responses = new LinkedBlockingQueue<WatchResponse>();
         var stream = watch(connection, responses, 100);
         var reasons = new ArrayList<String>();
-        for (int i = 0; i < 8; i++) {
+        for (int i = 0; i < 40; i++) {
             stream.sendMessage(create(ByteString.copyFromUtf8("" + i).concat(MEGABYTE), 0));
             cluster.eventually("the watch is answered", () -> !responses.isEmpty());
             reasons.add(responses.remove().getCancelReason());

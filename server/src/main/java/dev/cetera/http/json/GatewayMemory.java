@@ -79,7 +79,7 @@ final class GatewayMemory {
             held = account.reserve(() -> {});
         }
         if (!held.pin() || !held.growTo(baseBytes + Math.min(buffer, ClientMemory.WINDOW_BYTES))) {
-            return false;
+            return callReservation.growTo(needed); // it cannot wait, so stalled calls give way at once
         }
         waitingReservation = held;
         callReservation.await(needed, loop, admitted -> {

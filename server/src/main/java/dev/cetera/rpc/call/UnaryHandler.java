@@ -3,6 +3,8 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.apply.ResponseOutline;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
@@ -123,7 +125,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 return;
             }
             int size = size(value);
-            if (size > LEAST_BYTES && value instanceof RangeEncoder && outlet.isOverloaded()) {
+            if (size > LEAST_BYTES && isRead(value) && outlet.isOverloaded()) {
                 refused(Refusal.TOO_MANY_REQUESTS);
                 return;
             }
@@ -133,6 +135,13 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             } else {
                 send(value); // serialize a large response off the event loop
             }
+        }
+
+        /// Returns whether a response can be large and reports no write, so that its call can still be refused.
+        private static boolean isRead(Object response) {
+            return response instanceof RangeEncoder
+                    || response instanceof LeaseLeasesResponse
+                    || response instanceof LeaseTimeToLiveResponse;
         }
 
         private void send(A value) {
