@@ -83,7 +83,7 @@ persistence:
   # The cluster's default class if empty.
   storageClassName: ""
 
-# The maximum heap is a quarter of the memory limit.
+# The maximum heap is 60% of the memory limit.
 resources:
   requests:
     cpu: 250m
