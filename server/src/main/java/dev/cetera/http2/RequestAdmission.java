@@ -160,7 +160,8 @@ final class RequestAdmission {
     private void widenWindow(int id, long length) throws Http2Exception {
         var stream = connection.connection().stream(id);
         if (stream != null) {
-            connection.decoder().flowController().incrementWindowSize(stream, (int) Math.min(length, WIDE_WINDOW_BYTES));
+            connection.decoder().flowController().incrementWindowSize(stream, (int)
+                    Math.min(length, WIDE_WINDOW_BYTES));
         }
     }
 

@@ -95,7 +95,9 @@ public final class Capacity implements Callable<Integer> {
                 row,
                 reference,
                 outcome,
-                outcome.isServed() ? "served; the open-file limit allows no more" : "served, then " + outcome.failure());
+                outcome.isServed()
+                        ? "served; the open-file limit allows no more"
+                        : "served, then " + outcome.failure());
         return Math.max(1, outcome.size());
     }
 

@@ -1,10 +1,10 @@
 package dev.cetera.lab.load;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.util.Collections;

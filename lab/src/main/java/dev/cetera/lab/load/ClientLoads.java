@@ -3,7 +3,6 @@ package dev.cetera.lab.load;
 import static dev.cetera.lab.load.CapacityRun.key;
 
 import com.google.protobuf.ByteString;
-import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
@@ -14,6 +13,7 @@ import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.lab.cluster.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -101,7 +101,10 @@ final class ClientLoads {
         var value = ByteString.copyFrom(new byte[VALUE_BYTES]);
         run.fill(
                 RANGE_KEYS,
-                index -> PutRequest.newBuilder().setKey(key(index)).setValue(value).build());
+                index -> PutRequest.newBuilder()
+                        .setKey(key(index))
+                        .setValue(value)
+                        .build());
         var read = RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(RANGE_KEYS));
         var sockets = new ArrayList<RangeSocket>();
         try {

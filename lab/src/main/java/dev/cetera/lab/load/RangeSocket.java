@@ -1,7 +1,7 @@
 package dev.cetera.lab.load;
 
-import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.cluster.Cluster;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -47,7 +47,14 @@ final class RangeSocket implements AutoCloseable {
         socket.setSoTimeout(Math.toIntExact(Cluster.PATIENCE.toMillis()));
         socket.setTcpNoDelay(true);
         unsent.writeBytes(PREFACE.getBytes(StandardCharsets.US_ASCII));
-        frame(SETTINGS, 0, 0, ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(WINDOW_BYTES).array());
+        frame(
+                SETTINGS,
+                0,
+                0,
+                ByteBuffer.allocate(6)
+                        .putShort(INITIAL_WINDOW_SIZE)
+                        .putInt(WINDOW_BYTES)
+                        .array());
         frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
         flush();
     }
@@ -62,7 +69,10 @@ final class RangeSocket implements AutoCloseable {
             headers.writeBytes(REQUEST_HEADERS[i].getBytes(StandardCharsets.US_ASCII));
         }
         byte[] message = request.toByteArray();
-        var data = ByteBuffer.allocate(5 + message.length).put((byte) 0).putInt(message.length).put(message);
+        var data = ByteBuffer.allocate(5 + message.length)
+                .put((byte) 0)
+                .putInt(message.length)
+                .put(message);
         frame(HEADERS, END_HEADERS, nextStream, headers.toByteArray());
         frame(DATA, END_STREAM, nextStream, data.array());
         nextStream += 2;

@@ -91,7 +91,8 @@ class ConcurrentLargeValuesInteropTest {
 
     @Test
     void gatewayClientsAreAllServed() throws Exception {
-        String json = "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";
+        String json =
+                "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";
         var put = post("put", json);
         var range = post("range", "{\"key\":\"YQ==\"}");
         try (var http =
@@ -99,8 +100,9 @@ class ConcurrentLargeValuesInteropTest {
             atOnce(_ -> () -> assertThat(
                             http.send(put, HttpResponse.BodyHandlers.ofString()).body())
                     .contains("\"revision\""));
-            atOnce(_ -> () -> assertThat(
-                            http.send(range, HttpResponse.BodyHandlers.ofByteArray()).body().length)
+            atOnce(_ -> () -> assertThat(http.send(range, HttpResponse.BodyHandlers.ofByteArray())
+                            .body()
+                            .length)
                     .isGreaterThan(json.length()));
         }
         assertNoRefusals();

@@ -139,8 +139,7 @@ class HeapPlanInteropTest {
         assertThat(countKeys()).isEqualTo(keys);
 
         endLoad();
-        cluster.eventually(
-                "only the state borrows", () -> scrape().value("cetera_memory_pool_used_bytes") <= 72 * MIB);
+        cluster.eventually("only the state borrows", () -> scrape().value("cetera_memory_pool_used_bytes") <= 72 * MIB);
         var kv = evidence.closing(new RawConnection(member)).kv(Cluster.PATIENCE);
         var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
                 .setKey(longKey(0))

@@ -209,7 +209,8 @@ class OverloadInteropTest {
         long lease = grant(writer);
         for (int i = 0; i < 40; i++) {
             var key = large.concat(ByteString.copyFromUtf8("" + i)).concat(MEGABYTE);
-            cluster.eventually("a key is attached", () -> put(writer, key, KEY, lease).isOk());
+            cluster.eventually(
+                    "a key is attached", () -> put(writer, key, KEY, lease).isOk());
             keys.add(key);
         }
         var _ = cluster.awaitSame();

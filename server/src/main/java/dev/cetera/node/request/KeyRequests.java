@@ -146,8 +146,8 @@ final class KeyRequests {
             return;
         }
         switch (machine.read(RangeRequests.spec(request))) {
-            case Outcome.Done<RangeBatch.Result>(var found) when isLarge(found) ->
-                readWithCursor(authorizer, under, request, callback);
+            case Outcome.Done<RangeBatch.Result>(var found)
+            when isLarge(found) -> readWithCursor(authorizer, under, request, callback);
             case Outcome.Done<RangeBatch.Result>(var found) -> {
                 var response = new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count());
                 authorizer.leave(under, needs -> needs.range(request), callback, response);
