@@ -106,7 +106,8 @@ class InstallTest {
     private static void readPast(Store store) throws IOException {
         var now = store.view();
         long from = Math.max(2, now.revision() - 50);
-        if (store.history(from, new History.Limits(50, 1 << 20, Long.MAX_VALUE)) instanceof Outcome.Done<History>(var history)) {
+        if (store.history(from, new History.Limits(50, 1 << 20, Long.MAX_VALUE))
+                instanceof Outcome.Done<History>(var history)) {
             var worlds = new ArrayList<Integer>();
             for (Changes changes : history.changes()) {
                 changes.events().forEach(event -> worlds.add(worldOf(event.kv())));

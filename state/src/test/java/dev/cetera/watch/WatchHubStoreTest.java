@@ -136,7 +136,8 @@ class WatchHubStoreTest {
             assertThat(client.largestPiece).isPositive();
 
             fill(store, 1);
-            var compaction = ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
+            var compaction =
+                    ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
             backend.consistentIndex(2);
             while (compaction.step()) {}
             assertThat(compaction.removed()).isEqualTo(2 * keys);

@@ -2,6 +2,7 @@ package dev.cetera.client.raw;
 
 import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.CallSettings;
+import dev.cetera.client.call.MessageSpool;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.call.StreamCall;
 import dev.cetera.client.call.TransportConfig;
@@ -23,6 +24,11 @@ public final class RawClient implements AutoCloseable {
     /// Connects in the background.
     public RawClient(TransportConfig config) {
         transport = new Transport(config);
+    }
+
+    /// Connects in the background, and passes large responses to a spool.
+    public RawClient(TransportConfig config, MessageSpool spool) {
+        transport = new Transport(config, spool);
     }
 
     /// Makes a unary call. Canceling the future cancels the call.

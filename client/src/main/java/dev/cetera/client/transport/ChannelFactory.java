@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.MessageSpool;
 import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
@@ -7,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.NameResolver;
 import io.grpc.netty.shaded.io.grpc.netty.NegotiationType;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
@@ -52,11 +54,13 @@ final class ChannelFactory {
 
     private final TransportConfig transportConfig;
     private final @Nullable SslContext ssl;
+    private final @Nullable MessageSpool spool;
     private final EventLoopGroup loops;
     /// The channels that may still use the event loops.
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
 
-    ChannelFactory(TransportConfig transportConfig) {
+    ChannelFactory(TransportConfig transportConfig, @Nullable MessageSpool spool) {
+        this.spool = spool;
         this.transportConfig = transportConfig;
         this.ssl = transportConfig.security() == null ? null : sslContext(transportConfig.security());
         // Last, because the event loops would leak if a later step failed.
@@ -81,16 +85,17 @@ final class ChannelFactory {
                 throw new IllegalArgumentException("unix:// endpoints require Linux");
             }
             builder = NettyChannelBuilder.forAddress(new DomainSocketAddress(endpointAddress.host()))
-                    .channelType(EpollDomainSocketChannel.class, DomainSocketAddress.class)
+                    .channelFactory(() -> prepare(new EpollDomainSocketChannel()), DomainSocketAddress.class)
                     .overrideAuthority(endpointAddress.authority());
         } else if (Epoll.isAvailable()) {
             builder = toHost(endpointAddress)
-                    .channelType(EpollSocketChannel.class, InetSocketAddress.class)
+                    .channelFactory(() -> prepare(new EpollSocketChannel()), InetSocketAddress.class)
                     .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_IDLE_SECONDS)
                     .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_INTERVAL_SECONDS)
                     .withOption(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
         } else {
-            builder = toHost(endpointAddress).channelType(NioSocketChannel.class, InetSocketAddress.class);
+            builder = toHost(endpointAddress)
+                    .channelFactory(() -> prepare(new NioSocketChannel()), InetSocketAddress.class);
         }
         var security = security(endpointAddress);
         if (security != null) {
@@ -112,6 +117,13 @@ final class ChannelFactory {
                 .build();
         channels.removeIf(ManagedChannel::isTerminated);
         channels.add(channel);
+        return channel;
+    }
+
+    private Channel prepare(Channel channel) {
+        if (spool != null) {
+            SpoolingFrameListener.install(channel, spool);
+        }
         return channel;
     }
 

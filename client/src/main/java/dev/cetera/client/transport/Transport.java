@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.call.ConnectFailures;
+import dev.cetera.client.call.MessageSpool;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.call.StreamCall;
 import dev.cetera.client.call.TransportConfig;
@@ -49,7 +50,12 @@ public final class Transport {
     private final Set<Runnable> delayedTasks = ConcurrentHashMap.newKeySet();
 
     public Transport(TransportConfig transportConfig) {
-        this(transportConfig, timer());
+        this(transportConfig, null);
+    }
+
+    /// @param spool receives large responses; null to leave them all to gRPC
+    public Transport(TransportConfig transportConfig, @Nullable MessageSpool spool) {
+        this(transportConfig, spool, timer());
         try {
             balancer.update(transportConfig.endpoints());
         } catch (Throwable e) {
@@ -58,10 +64,11 @@ public final class Transport {
         }
     }
 
-    private Transport(TransportConfig transportConfig, ScheduledThreadPoolExecutor timer) {
+    private Transport(
+            TransportConfig transportConfig, @Nullable MessageSpool spool, ScheduledThreadPoolExecutor timer) {
         this.transportConfig = transportConfig;
         this.timer = timer;
-        this.connector = new ChannelFactory(transportConfig);
+        this.connector = new ChannelFactory(transportConfig, spool);
         this.balancer = new Balancer(this::endpoint, transportConfig.executor());
         this.monitor = new LeaderMonitor(this, balancer);
         this.tokens = new AuthTokenCache(this::loginInRootContext, transportConfig.executor());
@@ -79,7 +86,7 @@ public final class Transport {
 
     /// Returns a transport with the same settings over an application-supplied channel, which it never closes.
     public Transport over(Channel channel, CallOptions options) {
-        var other = new Transport(transportConfig, timer);
+        var other = new Transport(transportConfig, null, timer);
         other.balancer.use(new Endpoint(
                 transportConfig.endpoints().get(0),
                 channel,

@@ -58,8 +58,14 @@ final class BackendFlip {
         long middle = (oldest + intact.store().view().revision()) / 2;
         reads.put("keys", machine -> machine.store().range(EVERYTHING));
         reads.put("oldest keys", machine -> machine.store().range(EVERYTHING.at(oldest)));
-        reads.put("history", machine -> machine.store().history(oldest, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
-        reads.put("recent history", machine -> machine.store().history(middle, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
+        reads.put(
+                "history",
+                machine -> machine.store()
+                        .history(oldest, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
+        reads.put(
+                "recent history",
+                machine -> machine.store()
+                        .history(middle, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
         reads.put("leases", BackendFlip::leases);
         reads.put("accounts", machine -> ReferenceLog.access(machine.accounts()));
         reads.put("alarms", machine -> machine.alarms().list());
@@ -164,7 +170,8 @@ final class BackendFlip {
     private static Object leases(StateMachine machine) {
         var leases = new TreeMap<Long, Object>();
         for (long id : machine.leases().list()) {
-            var keys = machine.leases().timeToLiveWithKeys(id, 0).keys().stream().map(ByteString::copyFrom);
+            var keys =
+                    machine.leases().timeToLiveWithKeys(id, 0).keys().stream().map(ByteString::copyFrom);
             leases.put(id, keys.toList());
         }
         return leases;

@@ -1,9 +1,14 @@
 package dev.cetera.lab.interop;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
@@ -25,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class KubernetesInteropTest {
     private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+    private static final String STORED = "/registry/configmaps/default/";
     private static final int OBJECTS = 20;
     private static final int OBJECT_BYTES = 50_000;
 
@@ -133,6 +139,63 @@ class KubernetesInteropTest {
         assertThat(cluster.awaitSame().history()).as("HashKV").isPresent();
     }
 
+    /// The property `cetera.objects` sets the number of objects. They have at least 48 MB together.
+    @Test
+    void itKeepsItsWatchesThroughTheDeleteOfManyObjectsInOneRevision() throws Exception {
+        int objects = Integer.getInteger("cetera.objects", 2_000);
+        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
+        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1));
+        cluster.start(List.of(Program.underLoad()
+                .with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.7", "CETERA_JAVA_OPTS", "-Xmx256m"))));
+        var store = cluster.direct(cluster.member(0));
+        var api = evidence.closing(
+                new ApiServer(evidence.directory(), tls, cluster.member(0).endpoint()));
+        api.awaitReady();
+        int objectBytes = Math.max(500, 48_000_000 / objects);
+        cluster.eventually("the default namespace exists", () -> create(api, numbered(0), objectBytes) == 201);
+
+        // The API server takes minutes to create that many, so copies of the first are written to the store.
+        var first = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(STORED + numbered(0)));
+        var template = store.kv(Cluster.PATIENCE)
+                .range(first.build())
+                .getKvs(0)
+                .getValue()
+                .toString(ISO_8859_1);
+        store.putAll(
+                objects - 1,
+                i -> PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(STORED + numbered(i + 1)))
+                        .setValue(ByteString.copyFrom(template.replace(numbered(0), numbered(i + 1)), ISO_8859_1))
+                        .build());
+
+        // A watch of all objects would be ended for reading too slowly, whatever the store does.
+        var last = numbered(objects - 1);
+        try (var lines = api.watch(CONFIG_MAPS + "?watch=1&timeoutSeconds=180&fieldSelector=metadata.name%3D" + last)) {
+            var events = lines.iterator();
+            assertThat(events.next()).startsWith("{\"type\":\"ADDED\"");
+            var all = DeleteRangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(STORED + "object-"))
+                    .setRangeEnd(ByteString.copyFromUtf8(STORED + "object."));
+            assertThat(store.kv(Cluster.PATIENCE).deleteRange(all.build()).getDeleted())
+                    .isEqualTo(objects);
+            assertThat(events.next()).startsWith("{\"type\":\"DELETED\"");
+            assertThat(create(api, last, 1)).isEqualTo(201);
+            assertThat(events.next()).startsWith("{\"type\":\"ADDED\"");
+        }
+        var cached = JsonParser.parseString(api.get(CONFIG_MAPS + "?resourceVersion=0"));
+        assertThat(cached.getAsJsonObject().getAsJsonArray("items"))
+                .map(KubernetesInteropTest::name)
+                .containsExactly(last);
+        assertThat(api.log()).doesNotContain("Terminating all watchers", "watch chan error");
+    }
+
+    /// Returns a name whose length does not depend on the number.
+    private static String numbered(long number) {
+        return "object-%08d".formatted(number);
+    }
+
     /// Creates one more object. A request that a leader change interrupts fails, and may still have taken effect.
     private static void createNext(Cluster cluster, ApiServer api, List<String> created) {
         var name = "object-" + created.size();
@@ -145,9 +208,13 @@ class KubernetesInteropTest {
     }
 
     private static int create(ApiServer api, String name) throws Exception {
+        return create(api, name, OBJECT_BYTES);
+    }
+
+    private static int create(ApiServer api, String name, int bytes) throws Exception {
         return api.post(
                 CONFIG_MAPS,
-                "{\"metadata\":{\"name\":\"" + name + "\"},\"data\":{\"v\":\"" + "x".repeat(OBJECT_BYTES) + "\"}}");
+                "{\"metadata\":{\"name\":\"" + name + "\"},\"data\":{\"v\":\"" + "x".repeat(bytes) + "\"}}");
     }
 
     private static double sentBytes(Member member) throws Exception {

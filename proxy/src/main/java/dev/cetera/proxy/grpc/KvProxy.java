@@ -1,10 +1,8 @@
 package dev.cetera.proxy.grpc;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -13,12 +11,15 @@ import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.metrics.GrpcProxyMetrics;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Encoded;
+import dev.cetera.proxy.grpc.call.FieldCursor;
 import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.Upstream;
 import io.grpc.MethodDescriptor;
 import java.util.List;
@@ -31,10 +32,6 @@ import java.util.function.UnaryOperator;
 /// A write invalidates the cache before its client receives the result. A failed write does too, since it may still
 /// have been applied. Thread-safe.
 final class KvProxy {
-    /// Parses only the header of any response: the header is always the first field, and this type has no other.
-    private static final Parser<CompactionResponse> HEADER =
-            DiscardUnknownFieldsParser.wrap(CompactionResponse.parser());
-
     private final Upstream upstream;
     private final Namespace namespace;
     private final RangeCache cache;
@@ -49,7 +46,7 @@ final class KvProxy {
     private final AtomicLong highestRevision = new AtomicLong();
 
     private record Route<Q>(
-            MethodDescriptor<Q, ByteString> method, UnaryOperator<Q> requests, UnaryOperator<ByteString> responses) {}
+            MethodDescriptor<Q, Payload> method, UnaryOperator<Q> requests, UnaryOperator<Payload> responses) {}
 
     /// @param ordered whether a range must not have a lower revision than an earlier response
     KvProxy(Upstream upstream, Namespace namespace, RangeCache cache, boolean ordered, GrpcProxyMetrics metrics) {
@@ -72,7 +69,7 @@ final class KvProxy {
                 : new Route<>(Encoded.responses(method), add, Encoded.changing(parser, remove));
     }
 
-    CompletableFuture<ByteString> range(Credentials caller, RangeRequest request) {
+    CompletableFuture<Payload> range(Credentials caller, RangeRequest request) {
         if (!request.getSerializable()) {
             return send(ranges, caller, request);
         }
@@ -93,20 +90,20 @@ final class KvProxy {
                         request.toBuilder().setSerializable(false).build()));
         return UnaryRelay.cancelling(first, result.whenComplete((response, _) -> {
             if (entry != null) {
-                cache.fill(entry, response);
+                cache.fill(entry, response == null || response.isSpooled() ? null : response);
             }
         }));
     }
 
-    CompletableFuture<ByteString> put(Credentials caller, PutRequest request) {
+    CompletableFuture<Payload> put(Credentials caller, PutRequest request) {
         return then(send(puts, caller, request), () -> cache.invalidate(request.getKey(), ByteString.EMPTY));
     }
 
-    CompletableFuture<ByteString> deleteRange(Credentials caller, DeleteRangeRequest request) {
+    CompletableFuture<Payload> deleteRange(Credentials caller, DeleteRangeRequest request) {
         return then(send(deletes, caller, request), () -> cache.invalidate(request.getKey(), request.getRangeEnd()));
     }
 
-    CompletableFuture<ByteString> txn(Credentials caller, TxnRequest request) {
+    CompletableFuture<Payload> txn(Credentials caller, TxnRequest request) {
         return then(send(txns, caller, request), () -> invalidate(request));
     }
 
@@ -130,8 +127,8 @@ final class KvProxy {
     }
 
     /// Runs `invalidation` when the call completes, successfully or not, before its result is propagated.
-    static CompletableFuture<ByteString> then(CompletableFuture<ByteString> call, Runnable invalidation) {
-        var result = new CompletableFuture<ByteString>();
+    static CompletableFuture<Payload> then(CompletableFuture<Payload> call, Runnable invalidation) {
+        var result = new CompletableFuture<Payload>();
         var _ = call.whenComplete((response, failure) -> {
             invalidation.run();
             if (failure == null) {
@@ -143,7 +140,7 @@ final class KvProxy {
         return UnaryRelay.cancelling(call, result);
     }
 
-    private <Q> CompletableFuture<ByteString> send(Route<Q> route, Credentials caller, Q request) {
+    private <Q> CompletableFuture<Payload> send(Route<Q> route, Credentials caller, Q request) {
         var call = upstream.call(route.method(), route.requests().apply(request), caller.settings());
         return UnaryRelay.cancelling(call, call.thenApply(response -> {
             if (ordered) {
@@ -153,11 +150,15 @@ final class KvProxy {
         }));
     }
 
-    private static boolean isAtLeast(ByteString response, long revision) {
+    private static boolean isAtLeast(Payload response, long revision) {
         return revision == 0 || revision(response) >= revision;
     }
 
-    private static long revision(ByteString response) {
-        return Encoded.parse(response, HEADER).getHeader().getRevision();
+    /// Parses only the header, which is the first field of every response.
+    private static long revision(Payload response) {
+        var fields = new FieldCursor(response);
+        return fields.next() && fields.number() == RangeResponse.HEADER_FIELD_NUMBER
+                ? Encoded.parse(fields.value(), ResponseHeader.parser()).getRevision()
+                : 0;
     }
 }

@@ -19,6 +19,7 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
+import dev.cetera.proxy.grpc.call.Spool;
 import dev.cetera.proxy.grpc.call.Upstream;
 import dev.cetera.tls.CommonName;
 import dev.cetera.tls.TlsException;
@@ -70,24 +71,26 @@ final class MemberConnections implements AutoCloseable {
         encrypted = tls != null
                 || endpoints.stream()
                         .allMatch(each -> EndpointAddress.parse(each).secure());
-        client = new RawClient(new TransportConfig(
-                endpoints.stream().map(EndpointAddress::parse).toList(),
-                tls,
-                TransportConfig.Scope.ALL_BUT_HTTP,
-                null,
-                null,
-                probeInterval.isZero() ? PROBE_INTERVAL : probeInterval,
-                probeInterval.isZero()
-                        ? PROBE_TIMEOUT
-                        : Duration.ofNanos(flags.positiveNanos(ProxySetting.DIAL_KEEPALIVE_TIMEOUT)),
-                flags.get(ProxySetting.PERMIT_WITHOUT_STREAM)
-                        ? TransportConfig.Probing.ALL
-                        : TransportConfig.Probing.WITH_OPEN_CALLS,
-                maxSendBytes,
-                (int) Math.min(maxReceiveBytes, HeapPlan.CURRENT.bytes(Budget.PROXY_RESPONSE)),
-                callbacks,
-                Map::of,
-                (_, _, _, _, _) -> {}));
+        client = new RawClient(
+                new TransportConfig(
+                        endpoints.stream().map(EndpointAddress::parse).toList(),
+                        tls,
+                        TransportConfig.Scope.ALL_BUT_HTTP,
+                        null,
+                        null,
+                        probeInterval.isZero() ? PROBE_INTERVAL : probeInterval,
+                        probeInterval.isZero()
+                                ? PROBE_TIMEOUT
+                                : Duration.ofNanos(flags.positiveNanos(ProxySetting.DIAL_KEEPALIVE_TIMEOUT)),
+                        flags.get(ProxySetting.PERMIT_WITHOUT_STREAM)
+                                ? TransportConfig.Probing.ALL
+                                : TransportConfig.Probing.WITH_OPEN_CALLS,
+                        maxSendBytes,
+                        (int) Math.min(maxReceiveBytes, HeapPlan.CURRENT.bytes(Budget.PROXY_RESPONSE)),
+                        callbacks,
+                        Map::of,
+                        (_, _, _, _, _) -> {}),
+                new Spool(maxReceiveBytes));
         upstream = new Upstream(client);
         var syncInterval = flags.get(ProxySetting.ENDPOINTS_AUTO_SYNC_INTERVAL);
         if (syncInterval.isPositive()) {

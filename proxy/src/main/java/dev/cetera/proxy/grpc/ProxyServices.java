@@ -20,6 +20,7 @@ import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.metrics.GrpcProxyMetrics;
 import dev.cetera.proxy.grpc.call.Encoded;
 import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.ProxyThread;
 import dev.cetera.proxy.grpc.call.Upstream;
 import dev.cetera.proxy.grpc.watch.WatchCoalescer;
@@ -160,17 +161,22 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     }
 
     private <Q extends Message> void stream(
-            MethodDescriptor<Q, ?> method, UnaryOperator<Q> requests, UnaryOperator<ByteString> responses) {
+            MethodDescriptor<Q, ?> method, UnaryOperator<Q> requests, UnaryOperator<Payload> responses) {
         var route = new StreamRelay.Route<>(upstream, relays, Encoded.responses(method), requests, responses);
         var parser = parser(method);
         add(method, (call, headers) -> new StreamRelay<>(call, headers, parser, maxRequestBytes, route));
     }
 
     private void add(MethodDescriptor<?, ?> method, ServerCallHandler<InputStream, ByteString> handler) {
+        // For a unary method, grpc-java would hold back the headers, and require a message that it has sent itself.
+        var type = method.getType() == MethodDescriptor.MethodType.UNARY
+                ? MethodDescriptor.MethodType.SERVER_STREAMING
+                : method.getType();
         methods.put(
                 method.getFullMethodName(),
                 ServerMethodDefinition.create(
                         method.toBuilder(RequestParser.BYTES, Encoded.MARSHALLER)
+                                .setType(type)
                                 .build(),
                         new CallObserver<>(handler, metrics.grpc.of(method), logged)));
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.Payload;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -32,7 +33,7 @@ final class RangeCache {
         private final Key key;
         private final long sentNanos;
         private long bytes;
-        private @Nullable ByteString response;
+        private @Nullable Payload response;
 
         private Entry(Key key, long sentNanos) {
             this.key = key;
@@ -53,7 +54,7 @@ final class RangeCache {
         this.nanos = nanos;
     }
 
-    synchronized @Nullable ByteString get(Credentials caller, RangeRequest request) {
+    synchronized @Nullable Payload get(Credentials caller, RangeRequest request) {
         evict();
         var entry = entries.get(new Key(caller, request));
         return entry == null ? null : entry.response;
@@ -73,7 +74,7 @@ final class RangeCache {
     /// Stores a response, unless the entry has been invalidated.
     ///
     /// @param response null if the request failed
-    synchronized void fill(Entry entry, @Nullable ByteString response) {
+    synchronized void fill(Entry entry, @Nullable Payload response) {
         if (entries.get(entry.key) != entry) {
             return;
         }

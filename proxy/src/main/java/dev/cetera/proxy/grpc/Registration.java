@@ -18,6 +18,7 @@ import dev.cetera.client.call.CallSettings;
 import dev.cetera.golang.GoJson;
 import dev.cetera.logs.Log;
 import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.Upstream;
 import io.grpc.MethodDescriptor;
 import java.net.InetAddress;
@@ -137,7 +138,7 @@ final class Registration implements AutoCloseable {
     }
 
     /// Returns the registered proxies, or this one if there are none or they cannot be read.
-    CompletableFuture<ByteString> memberList() {
+    CompletableFuture<Payload> memberList() {
         if (directory == null) {
             return CompletableFuture.completedFuture(encode(List.of()));
         }
@@ -150,12 +151,12 @@ final class Registration implements AutoCloseable {
                 .handle((response, _) -> encode(response == null ? List.of() : response.getKvsList()));
     }
 
-    private ByteString encode(List<KeyValue> registrations) {
+    private Payload encode(List<KeyValue> registrations) {
         var members = registrations.stream().flatMap(Registration::member).toList();
-        return MemberListResponse.newBuilder()
+        return Payload.of(MemberListResponse.newBuilder()
                 .addAllMembers(members.isEmpty() ? List.of(self) : members)
                 .build()
-                .toByteString();
+                .toByteArray());
     }
 
     /// Parses a registration. Returns an empty stream if the value is not a proxy registration.

@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.client.call.StreamCall;
 import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.Upstream;
 import dev.cetera.rpc.call.SingleRequestListener;
 import io.grpc.Metadata;
@@ -27,13 +28,13 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
     record Route<Q>(
             Upstream upstream,
             Executor thread,
-            MethodDescriptor<Q, ByteString> method,
+            MethodDescriptor<Q, Payload> method,
             UnaryOperator<Q> requests,
-            UnaryOperator<ByteString> responses) {}
+            UnaryOperator<Payload> responses) {}
 
     private final Route<Q> route;
     private final Credentials caller;
-    private @Nullable StreamCall<Q, ByteString> stream;
+    private @Nullable StreamCall<Q, Payload> stream;
     private boolean awaitsClient;
     private boolean ended;
 
@@ -90,7 +91,7 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         }
     }
 
-    private final class Responses implements Upstream.StreamObserver<ByteString> {
+    private final class Responses implements Upstream.StreamObserver<Payload> {
         private final Q request;
 
         Responses(Q request) {
@@ -106,12 +107,12 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         }
 
         @Override
-        public void message(ByteString message) {
+        public void message(Payload message) {
             if (ended) {
                 return;
             }
             try {
-                call.sendMessage(route.responses().apply(message));
+                call.sendMessage(route.responses().apply(message).toByteString());
                 awaitsClient = true;
                 requestNext();
             } catch (StatusRuntimeException malformed) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.call.SingleRequestListener;
 import io.grpc.Metadata;
@@ -24,13 +25,14 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
     /// Produces the encoded response to a request, without blocking.
     @FunctionalInterface
     interface Operation<Q> {
-        CompletableFuture<ByteString> run(Credentials caller, Q request);
+        CompletableFuture<Payload> run(Credentials caller, Q request);
     }
 
     private final Credentials caller;
     private final Operation<Q> operation;
     private final @Nullable ChunkedResponseSink connection;
-    private @Nullable CompletableFuture<ByteString> pending;
+    private final int stream;
+    private @Nullable CompletableFuture<Payload> pending;
     private boolean cancelled;
 
     private UnaryRelay(
@@ -43,6 +45,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         this.caller = caller;
         this.operation = operation;
         this.connection = ChunkedResponseSink.of(call);
+        this.stream = ChunkedResponseSink.stream(call);
     }
 
     static <Q extends Message> ServerCallHandler<InputStream, ByteString> handler(
@@ -65,18 +68,21 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         var _ = pending.whenComplete(this::respond);
     }
 
-    private synchronized void respond(@Nullable ByteString response, @Nullable Throwable failure) {
+    private synchronized void respond(@Nullable Payload response, @Nullable Throwable failure) {
         if (cancelled) {
             return;
         }
         if (response == null) {
             call.close(Status.fromThrowable(failure), new Metadata());
+        } else if (response.isSpooled() && connection != null && stream != 0) {
+            call.sendHeaders(new Metadata());
+            connection.send(stream, response.size(), new Chunks(response));
         } else if (response.size() > LEAST_BYTES && connection != null && connection.isOverloaded()) {
             call.close(OVERLOADED, new Metadata());
         } else {
             unsent(Math.max(LEAST_BYTES, response.size()));
             call.sendHeaders(new Metadata());
-            call.sendMessage(response);
+            call.sendMessage(response.toByteString());
             call.close(Status.OK, new Metadata());
         }
     }
@@ -90,5 +96,29 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
             pending.cancel(false);
         }
         super.onCancel();
+    }
+
+    /// Sends a spooled response as the client reads it.
+    private final class Chunks implements ChunkedResponseSink.Source {
+        private Payload rest;
+
+        Chunks(Payload response) {
+            rest = response;
+        }
+
+        @Override
+        public void next(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
+            var chunk = rest.slice(0, Math.min(bytes, rest.size())).toByteArray();
+            rest = rest.slice(chunk.length);
+            chunkConsumer.piece(chunk, chunk.length, rest.isEmpty());
+        }
+
+        @Override
+        public void sent() {
+            call.close(Status.OK, new Metadata());
+        }
+
+        @Override
+        public void dropped() {}
     }
 }

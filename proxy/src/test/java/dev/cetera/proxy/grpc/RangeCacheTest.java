@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.Payload;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -50,14 +51,14 @@ class RangeCacheTest {
     void aWriteInvalidatesExactlyTheOverlappingRanges(
             String key, String end, String writtenKey, String writtenEnd, boolean overlaps) {
         var request = range(key, end.replace('*', '\0'));
-        cache.fill(reserve(request), bytes("r"));
+        cache.fill(reserve(request), Payload.of(new byte[1]));
         cache.invalidate(bytes(writtenKey), bytes(writtenEnd.replace('*', '\0')));
         assertThat(has(request)).isNotEqualTo(overlaps);
     }
 
     @Test
     void anEntryBelongsToItsCaller() {
-        cache.fill(reserve(range("k", "")), bytes("r"));
+        cache.fill(reserve(range("k", "")), Payload.of(new byte[1]));
         assertThat(cache.get(new Credentials(Map.of("token", "t")), range("k", "")))
                 .isNull();
     }
@@ -68,7 +69,7 @@ class RangeCacheTest {
         var stale = reserve(request);
         cache.invalidate(bytes("k"), bytes(""));
         var _ = reserve(request);
-        cache.fill(stale, bytes("r"));
+        cache.fill(stale, Payload.of(new byte[1]));
         assertThat(has(request)).isFalse();
     }
 
@@ -77,7 +78,7 @@ class RangeCacheTest {
         var request = range("k", "");
         var entry = reserve(request);
         nanos += RangeCache.MAX_AGE.toNanos() - 1;
-        cache.fill(entry, bytes("r"));
+        cache.fill(entry, Payload.of(new byte[1]));
         assertThat(has(request)).isTrue();
         nanos++;
         assertThat(has(request)).isFalse();
@@ -86,11 +87,11 @@ class RangeCacheTest {
     @Test
     void entriesAndBytesAreBounded() {
         for (int i = 0; i < 3000; i++) {
-            cache.fill(reserve(range("k" + i, "")), bytes("r"));
+            cache.fill(reserve(range("k" + i, "")), Payload.of(new byte[1]));
         }
         assertThat(cache.size()).isEqualTo(RangeCache.MAX_ENTRIES);
         for (int i = 0; i < 10; i++) {
-            cache.fill(reserve(range("large" + i, "")), bytes("x".repeat(24_000)));
+            cache.fill(reserve(range("large" + i, "")), Payload.of(new byte[24_000]));
         }
         assertThat(cache.size()).isEqualTo(4);
     }

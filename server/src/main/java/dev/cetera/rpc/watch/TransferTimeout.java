@@ -1,6 +1,5 @@
 package dev.cetera.rpc.watch;
 
-import dev.cetera.rpc.RpcLimits;
 import java.util.concurrent.TimeUnit;
 
 /// Limits how long a client may delay a large revision, which holds a read view of the store while it is sent. Only the
@@ -18,7 +17,7 @@ final class TransferTimeout {
     private long stalledNanos;
     private long remainingNanos;
 
-    /// @param readMillis see [RpcLimits#readMillis]; not [RpcLimits#FOR_EVER]
+    /// @param readMillis how long a client may read nothing
     TransferTimeout(long readMillis, long nowNanos) {
         this.readNanos = TimeUnit.MILLISECONDS.toNanos(readMillis);
         this.checkedAtNanos = nowNanos;

@@ -47,8 +47,8 @@ final class WatchMessage {
     /// Creates the message that consists of these parts.
     static WatchMessage join(List<WatchMessage> parts) {
         var first = parts.getFirst();
-        var events = Events.concat(
-                parts.stream().map(part -> part.response.events()).toList());
+        var events =
+                Events.concat(parts.stream().map(part -> part.response.events()).toList());
         return new WatchMessage(
                 first.head, Response.events(first.response.watchId(), first.response.revision(), events), 0);
     }

@@ -71,9 +71,7 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         loop.start();
         var rpcLimits = new RpcLimits(128, 1_500_000, times.readMillis(), RpcLimits.UNREAD_BYTES);
         server = new TestServer(
-                times,
-                List.of(new WatchService(loop.turns(), rpcLimits, RequestInterceptor.NONE)
-                        .definition()));
+                times, List.of(new WatchService(loop.turns(), rpcLimits, RequestInterceptor.NONE).definition()));
         channel = NettyChannelBuilder.forAddress(server.address())
                 // Left to itself, a client's window grows with the line's speed.
                 .flowControlWindow(1 << 20)

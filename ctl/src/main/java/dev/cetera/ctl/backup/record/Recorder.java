@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /// Follows a cluster through one member at a time, and moves to the next endpoint whenever that member fails, stalls or
 /// loses its leader. One thread calls [#run]; any thread may call [#stop].
@@ -36,6 +37,11 @@ public final class Recorder {
     /// The size limit for an unfragmented response. A parsed response takes several times its wire size in heap.
     private static final int WHOLE_RESPONSE_BYTES =
             Math.clamp(Runtime.getRuntime().maxMemory() / 16, 1 << 20, 128 << 20);
+
+    /// The failures that fragments may avoid: a response above that limit, or above the member's own, or one whose
+    /// size the member takes too long to compute.
+    private static final Pattern TOO_LARGE =
+            Pattern.compile("code = ResourceExhausted|watch with fragments|the watch has stalled");
 
     private static final long FIRST_PAUSE_MILLIS = 100;
     private static final long LONGEST_PAUSE_MILLIS = 5_000;
@@ -136,7 +142,7 @@ public final class Recorder {
                 if (!everAttached && next == endpoints.size() - 1) {
                     throw new UnavailableException(problem);
                 }
-                fragments = problem.contains("code = ResourceExhausted");
+                fragments = TOO_LARGE.matcher(problem).find();
                 settings.warnings().accept(fragments ? problem + "; asking for fragments" : problem);
             }
             boolean failedFast = System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
@@ -214,7 +220,7 @@ public final class Recorder {
                 var response = received.message();
                 if (response.getCanceled() || response.getCompactRevision() != 0) {
                     return "the watch was canceled: "
-                            + (response.getCompactRevision() == 0
+                            + (!response.getCancelReason().isEmpty() || response.getCompactRevision() == 0
                                     ? response.getCancelReason()
                                     : "compacted at revision " + response.getCompactRevision());
                 }

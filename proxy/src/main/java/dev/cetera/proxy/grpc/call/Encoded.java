@@ -4,16 +4,17 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.io.DataInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /// Responses in their wire format. The proxy relays and caches them without parsing, unless it has to change keys.
@@ -27,31 +28,54 @@ public final class Encoded {
 
         @Override
         public ByteString parse(InputStream stream) {
-            try {
-                if (!(stream instanceof KnownLength)) {
-                    return ByteString.readFrom(stream);
-                }
-                var bytes = new byte[stream.available()];
-                return UnsafeByteOperations.unsafeWrap(bytes, 0, stream.readNBytes(bytes, 0, bytes.length));
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
-            }
+            return read(stream).toByteString();
         }
     };
 
     private Encoded() {}
 
-    /// Returns a copy of the method whose responses are not parsed.
-    public static <Q> MethodDescriptor<Q, ByteString> responses(MethodDescriptor<Q, ?> method) {
-        return method.toBuilder(method.getRequestMarshaller(), MARSHALLER).build();
+    /// Reads a member's response.
+    private static Payload read(InputStream stream) {
+        try {
+            return Spool.resolve(Payload.of(stream instanceof KnownLength ? readKnown(stream) : stream.readAllBytes()));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 
-    /// Parses a message. Its byte fields alias the input.
+    private static byte[] readKnown(InputStream stream) throws IOException {
+        var bytes = new byte[stream.available()];
+        new DataInputStream(stream).readFully(bytes);
+        return bytes;
+    }
+
+    /// Returns a copy of the method whose responses are not parsed.
+    public static <Q> MethodDescriptor<Q, Payload> responses(MethodDescriptor<Q, ?> method) {
+        return responses(method, Function.identity());
+    }
+
+    /// Returns a copy of the method whose responses are converted on a thread of the transport.
+    public static <Q, A> MethodDescriptor<Q, A> responses(MethodDescriptor<Q, ?> method, Function<Payload, A> convert) {
+        var marshaller = new MethodDescriptor.Marshaller<A>() {
+            @Override
+            public InputStream stream(A response) {
+                throw new IllegalStateException("a client does not send responses");
+            }
+
+            @Override
+            public A parse(InputStream stream) {
+                return convert.apply(read(stream));
+            }
+        };
+        return method.toBuilder(method.getRequestMarshaller(), marshaller).build();
+    }
+
+    /// Parses a message. Its byte fields alias the input, unless that is spooled.
     ///
     /// @throws io.grpc.StatusRuntimeException if the message is malformed
-    public static <A> A parse(ByteString message, Parser<A> parser) {
+    public static <A> A parse(Payload message, Parser<A> parser) {
         try {
-            var in = message.newCodedInput();
+            var in = message.toByteString().newCodedInput();
             in.enableAliasing(true);
             return parser.parseFrom(in);
         } catch (InvalidProtocolBufferException malformed) {
@@ -61,9 +85,12 @@ public final class Encoded {
         }
     }
 
-    /// Returns a function that applies `change` to an encoded message.
-    public static <A extends Message> UnaryOperator<ByteString> changing(Parser<A> parser, UnaryOperator<A> change) {
-        return message -> change.apply(parse(message, parser)).toByteString();
+    /// Returns a function that applies `change` to an encoded message; see [PiecewiseChange] for its rules.
+    public static <A extends Message> UnaryOperator<Payload> changing(Parser<A> parser, UnaryOperator<A> change) {
+        var type = parse(Payload.EMPTY, parser).getDescriptorForType();
+        UnaryOperator<Payload> whole =
+                message -> Payload.of(change.apply(parse(message, parser)).toByteArray());
+        return message -> message.isSpooled() ? PiecewiseChange.apply(message, type, whole) : whole.apply(message);
     }
 
     /// Implements the interfaces that let gRPC and the listener copy a message directly into their buffers.

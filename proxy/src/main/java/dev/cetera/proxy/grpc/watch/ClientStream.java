@@ -184,6 +184,9 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
 
     /// Sends as much as the client's window allows.
     void sendPending() {
+        if (!closed && writer.isInTransfer() && hub.hasCapacityFor(this)) {
+            writer.continueTransfer();
+        }
         while (!closed && writer.isReady() && hub.hasCapacityFor(this)) {
             var watcher = queue.poll();
             if (watcher == null) {
@@ -296,6 +299,10 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
     }
 
     // Termination
+
+    void tick() {
+        writer.tick();
+    }
 
     void resetIfStalled() {
         writer.resetIfStalled();

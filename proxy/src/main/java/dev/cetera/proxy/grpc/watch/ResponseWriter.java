@@ -8,8 +8,11 @@ import dev.cetera.rpc.watch.MessageFramer;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// Writes the responses of one watch stream to its connection in batches, and tracks the unsent bytes. Confined to the
 /// coalescer's thread after construction; the counters are decremented on the event loop.
@@ -20,6 +23,9 @@ final class ResponseWriter {
     /// The heap overhead of one write, excluding its messages.
     private static final int WRITE_BYTES = 512;
 
+    /// The coalescer's ticks, of one second, for which a client may read nothing of a spooled batch.
+    private static final int MAX_STALLED_TICKS = 60;
+
     private final WatchCoalescer hub;
     private final ServerCall<?, ByteString> call;
     private final DirectConnection connection;
@@ -28,6 +34,14 @@ final class ResponseWriter {
     private final MessageFramer framer = new MessageFramer();
     private final AtomicLong unsent = new AtomicLong();
     private volatile boolean stalled;
+
+    /// The rest of the spooled batch that is being sent, which nothing may interrupt.
+    private SpooledBatch.@Nullable Parts transfer;
+
+    /// The responses that wait for the end of the transfer. No request is read until then, which bounds them.
+    private final List<WatchResponse> deferred = new ArrayList<>();
+
+    private int stalledTicks;
 
     /// Must be called from `startCall`.
     ///
@@ -41,10 +55,14 @@ final class ResponseWriter {
     }
 
     boolean isReady() {
-        return unsent.get() < WINDOW_BYTES;
+        return transfer == null && unsent.get() < WINDOW_BYTES;
     }
 
     void write(WatchResponse response) {
+        if (transfer != null) {
+            deferred.add(response);
+            return;
+        }
         var bytes = response.toByteArray();
         framer.begin(bytes.length);
         framer.write(bytes, 0, bytes.length);
@@ -54,8 +72,43 @@ final class ResponseWriter {
     /// Writes the events of a batch, starting at the watcher's position.
     void write(EventBatch batch, Watcher watcher) {
         int maxBytes = watcher.acceptsFragments ? hub.limits.fragmentBytes() : Integer.MAX_VALUE;
-        batch.writeTo(framer, watcher.position, watcher.encodedId, maxBytes);
-        flushIfFull();
+        switch (batch) {
+            case HeapBatch small -> {
+                small.writeTo(framer, watcher.position, watcher.encodedId, maxBytes);
+                flushIfFull();
+            }
+            case SpooledBatch large -> {
+                transfer = large.new Parts(watcher.position, watcher.id, maxBytes);
+                continueTransfer();
+            }
+        }
+    }
+
+    boolean isInTransfer() {
+        return transfer != null;
+    }
+
+    /// Writes one part if the window allows it, and lets the other streams have their turn before the next.
+    void continueTransfer() {
+        if (transfer == null || unsent.get() >= WINDOW_BYTES) {
+            return;
+        }
+        stalledTicks = 0;
+        transfer.writeNext(framer);
+        flush(); // a part must end its batch
+        if (!transfer.hasNext()) {
+            transfer = null;
+            deferred.forEach(this::write);
+            deferred.clear();
+        }
+        hub.thread.execute(ready);
+    }
+
+    /// Resets the stream if its client has stalled in a transfer, which holds a file.
+    void tick() {
+        if (transfer != null && unsent.get() >= WINDOW_BYTES && ++stalledTicks == MAX_STALLED_TICKS) {
+            connection.abort(stream);
+        }
     }
 
     private void flushIfFull() {

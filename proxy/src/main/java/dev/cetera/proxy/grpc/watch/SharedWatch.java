@@ -1,7 +1,6 @@
 package dev.cetera.proxy.grpc.watch;
 
 import dev.cetera.api.etcdserverpb.ResponseHeader;
-import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchProgressRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
@@ -55,6 +54,9 @@ final class SharedWatch {
 
     /// A lower bound of the attached watchers' positions.
     private long lowestPosition = UNKNOWN;
+
+    /// The last revision of the latest spooled batch.
+    private long spooledThrough;
 
     private Attempt attempt;
 
@@ -145,7 +147,7 @@ final class SharedWatch {
 
     /// Sends a progress request if a watcher awaits one. Also called periodically, because etcd drops a request
     /// that arrives while its watcher is catching up.
-    void sendProgressRequest() {
+    private void sendProgressRequest() {
         if (header != null && !closed && !(awaitingProgress.isEmpty() && awaitingNextProgress.isEmpty())) {
             attempt.call.send(PROGRESS);
         }
@@ -163,7 +165,18 @@ final class SharedWatch {
         }
     }
 
-    private void receive(WatchResponse response) {
+    /// Repeats a progress request, and frees the files of spooled batches that every watcher has been given.
+    void tick() {
+        sendProgressRequest();
+        if (spooledThrough >= from && watchers.stream().allMatch(watcher -> watcher.position > spooledThrough)) {
+            while (!buffer.isEmpty() && buffer.firstKey() <= spooledThrough) {
+                evictOldest();
+            }
+        }
+    }
+
+    private void receive(UpstreamResponse received) {
+        var response = received.parsed();
         hub.observe(response.getHeader());
         if (response.getCanceled() || (response.getCreated() && response.getWatchId() < 0)) {
             canceled(response);
@@ -172,6 +185,8 @@ final class SharedWatch {
         header = response.getHeader();
         if (response.getCreated()) {
             created(response.getHeader());
+        } else if (received.spooled() != null) {
+            appendSpooled(received.spooled());
         } else if (response.getEventsCount() > 0) {
             append(response);
         } else {
@@ -202,10 +217,20 @@ final class SharedWatch {
         while (seen < events.size() && events.get(seen).getKv().getModRevision() < next) {
             seen++;
         }
-        if (seen == events.size()) {
-            return;
+        if (seen < events.size()) {
+            append(new HeapBatch(response.getHeader(), events.subList(seen, events.size()), hub.namespace));
         }
-        var batch = new EventBatch(response.getHeader(), events.subList(seen, events.size()), hub.namespace);
+    }
+
+    /// Repeated events stay in the batch. They are below the position of every watcher that reaches it.
+    private void appendSpooled(SpooledBatch batch) {
+        if (batch.lastRevision() >= next) {
+            spooledThrough = batch.lastRevision();
+            append(batch);
+        }
+    }
+
+    private void append(EventBatch batch) {
         lowestPosition = UNKNOWN;
         for (var watcher : watchers) {
             skipTo(watcher, batch.firstRevision());
@@ -215,7 +240,7 @@ final class SharedWatch {
         next = batch.lastRevision() + 1;
         buffer.put(batch.lastRevision(), batch);
         bufferBytes += batch.heapBytes();
-        hub.buffered(this, batch, (long) (events.size() - seen) * (watchers.size() - 1));
+        hub.buffered(this, batch, (long) batch.count() * (watchers.size() - 1));
         trim();
         if (!closed) {
             hub.merge(this, next);
@@ -296,14 +321,13 @@ final class SharedWatch {
     }
 
     /// One upstream stream of the watch.
-    private final class Attempt implements Upstream.StreamObserver<WatchResponse> {
+    private final class Attempt implements Upstream.StreamObserver<UpstreamResponse> {
         private final long start;
-        private final StreamCall<WatchRequest, WatchResponse> call;
+        private final StreamCall<WatchRequest, UpstreamResponse> call;
 
         Attempt(long start, @Nullable StreamCall<?, ?> failed) {
             this.start = start;
-            this.call = hub.upstream.open(
-                    WatchGrpc.getWatchMethod(), key.credentials().settings(), failed, hub.thread, this);
+            this.call = hub.upstream.open(hub.upstreamMethod, key.credentials().settings(), failed, hub.thread, this);
         }
 
         @Override
@@ -315,7 +339,7 @@ final class SharedWatch {
         }
 
         @Override
-        public void message(WatchResponse response) {
+        public void message(UpstreamResponse response) {
             if (!closed) {
                 receive(response);
                 call.request(1);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.GrpcProxyMetrics;
 import dev.cetera.proxy.grpc.call.Credentials;
@@ -11,6 +12,7 @@ import dev.cetera.proxy.grpc.call.Namespace;
 import dev.cetera.proxy.grpc.call.ProxyThread;
 import dev.cetera.proxy.grpc.call.Upstream;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import java.io.InputStream;
@@ -43,6 +45,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     private static final long SHARED_WATCH_BYTES = 8 << 10;
 
     final Upstream upstream;
+    final MethodDescriptor<WatchRequest, UpstreamResponse> upstreamMethod;
     final Namespace namespace;
     final WatchLimits limits;
     final ProxyThread thread;
@@ -82,6 +85,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
             GrpcProxyMetrics metrics,
             Consumer<Throwable> fatal) {
         this.upstream = upstream;
+        this.upstreamMethod = UpstreamResponse.method(namespace);
         this.namespace = namespace;
         this.limits = limits;
         this.maxRequestBytes = maxRequestBytes;
@@ -288,7 +292,8 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     }
 
     private void tick() {
-        shared.values().forEach(watches -> watches.forEach(SharedWatch::sendProgressRequest));
+        shared.values().forEach(watches -> watches.forEach(SharedWatch::tick));
+        streams.forEach(ClientStream::tick);
         if (unsentBytes.get() >= limits.budgetBytes()) {
             List.copyOf(streams).forEach(ClientStream::resetIfStalled);
         }

@@ -1,0 +1,158 @@
+package dev.cetera.client.transport;
+
+import dev.cetera.client.call.MessageSpool;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/// Diverts the large messages of a connection to a [MessageSpool], below gRPC's deframer. Confined to the event loop.
+///
+/// Flow control stays exact: gRPC returns the window for a message's prefix and placeholder, and this class returns the
+/// rest at once.
+final class SpoolingFrameListener extends Http2FrameListenerDecorator {
+    /// The compressed flag and the length.
+    private static final int PREFIX_BYTES = 5;
+
+    private final Http2Connection connection;
+    private final Http2Connection.PropertyKey positions;
+    private final MessageSpool spool;
+
+    /// The position within the messages of one stream.
+    private static final class Position {
+        /// The bytes so far of the next message's prefix, most significant first.
+        long prefix;
+
+        int prefixBytes;
+        int remainingBytes;
+        MessageSpool.@Nullable Message spooled;
+    }
+
+    private SpoolingFrameListener(Http2ConnectionHandler handler, MessageSpool spool) {
+        super(handler.decoder().frameListener());
+        this.connection = handler.connection();
+        this.positions = connection.newKey();
+        this.spool = spool;
+    }
+
+    /// Installs the listener once gRPC has set up HTTP/2 on a new channel, which is before the first response.
+    static void install(Channel channel, MessageSpool spool) {
+        channel.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                var handler = ctx.pipeline().get(Http2ConnectionHandler.class);
+                if (handler != null) {
+                    var listener = new SpoolingFrameListener(handler, spool);
+                    listener.discardOnClose();
+                    handler.decoder().frameListener(listener);
+                    ctx.pipeline().remove(this);
+                }
+                ctx.fireChannelRead(message);
+            }
+        });
+    }
+
+    private void discardOnClose() {
+        connection.addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+                Position position = stream.removeProperty(positions);
+                if (position != null && position.spooled != null) {
+                    position.spooled.discard();
+                }
+            }
+        });
+    }
+
+    @Override
+    public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+            throws Http2Exception {
+        var stream = connection.stream(streamId);
+        Position position = stream.getProperty(positions);
+        if (position == null) {
+            position = new Position();
+            stream.setProperty(positions, position);
+        }
+        if (position.spooled == null && data.readableBytes() <= position.remainingBytes) {
+            position.remainingBytes -= data.readableBytes();
+            return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+        }
+        if (isOneOrdinaryMessage(position, data)) {
+            return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+        }
+        var passed = Unpooled.buffer(position.spooled == null ? data.readableBytes() + PREFIX_BYTES : 0);
+        try {
+            int processed = 0;
+            while (data.isReadable()) {
+                processed += readSome(position, data, passed);
+            }
+            // gRPC's deframer fails on an empty buffer that is followed by more data.
+            boolean isNeeded = passed.isReadable() || endOfStream;
+            return processed + (isNeeded ? super.onDataRead(ctx, streamId, passed, padding, endOfStream) : padding);
+        } catch (IOException failed) {
+            throw Http2Exception.streamError(
+                    streamId, Http2Error.INTERNAL_ERROR, failed, "cannot spool a response: %s", failed.getMessage());
+        } finally {
+            passed.release();
+        }
+    }
+
+    /// Returns whether the frame is exactly one message, which is too small to be worth spooling.
+    private static boolean isOneOrdinaryMessage(Position position, ByteBuf data) {
+        return position.prefixBytes == 0
+                && position.remainingBytes == 0
+                && data.readableBytes() >= PREFIX_BYTES
+                && data.getInt(data.readerIndex() + 1) == data.readableBytes() - PREFIX_BYTES;
+    }
+
+    /// Moves one byte of a prefix, or bytes of one message, to `passed` or the spool. Returns how many of them gRPC
+    /// will not account for.
+    private int readSome(Position position, ByteBuf data, ByteBuf passed) throws IOException {
+        if (position.remainingBytes == 0) {
+            position.prefix = position.prefix << Byte.SIZE | data.readUnsignedByte();
+            if (++position.prefixBytes == PREFIX_BYTES) {
+                begin(position, passed);
+            }
+            return 0;
+        }
+        int length = Math.min(position.remainingBytes, data.readableBytes());
+        int processed = Math.min(length, Math.max(0, position.remainingBytes - MessageSpool.PLACEHOLDER_BYTES));
+        position.remainingBytes -= length;
+        var spooled = position.spooled;
+        if (spooled == null) {
+            passed.writeBytes(data, length);
+            return 0;
+        }
+        for (ByteBuffer bytes : data.readSlice(length).nioBuffers()) {
+            spooled.write(bytes);
+        }
+        if (position.remainingBytes == 0) {
+            passed.writeByte(0).writeInt(MessageSpool.PLACEHOLDER_BYTES).writeBytes(spooled.finish());
+            position.spooled = null;
+        }
+        return processed;
+    }
+
+    private void begin(Position position, ByteBuf passed) {
+        int flags = (int) (position.prefix >>> Integer.SIZE);
+        int length = (int) position.prefix;
+        position.prefix = 0;
+        position.prefixBytes = 0;
+        position.remainingBytes = Math.max(0, length); // gRPC rejects a negative length
+        position.spooled = flags == 0 && length > MessageSpool.PLACEHOLDER_BYTES ? spool.open(length) : null;
+        if (position.spooled == null) {
+            passed.writeByte(flags).writeInt(length);
+        }
+    }
+}

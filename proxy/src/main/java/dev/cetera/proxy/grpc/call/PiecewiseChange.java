@@ -1,0 +1,96 @@
+package dev.cetera.proxy.grpc.call;
+
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import dev.cetera.api.mvccpb.Event;
+import dev.cetera.api.mvccpb.KeyValue;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.UnaryOperator;
+
+/// Applies a change to a response that is too large to be parsed, a few fields at a time, and spools the result. This
+/// works because concatenated protobuf messages form one message. The change must treat each key-value on its own, and
+/// must not enlarge the message. Stateless.
+final class PiecewiseChange {
+    private static final int PIECE_BYTES = 256 << 10;
+
+    private PiecewiseChange() {}
+
+    static Payload apply(Payload message, Descriptor type, UnaryOperator<Payload> change) {
+        try {
+            var out = new Spool.SpoolFile(message.size());
+            try {
+                write(message, type, change, out);
+                return out.map();
+            } finally {
+                out.discard();
+            }
+        } catch (IOException failed) {
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription("grpcproxy: cannot spool a response: " + failed.getMessage())
+                    .asRuntimeException();
+        }
+    }
+
+    private static void write(Payload message, Descriptor type, UnaryOperator<Payload> change, Spool.SpoolFile out)
+            throws IOException {
+        int written = 0;
+        for (var fields = new FieldCursor(message); fields.next(); ) {
+            var field = type.findFieldByNumber(fields.number());
+            if (fields.end() - fields.start() > PIECE_BYTES && field != null && isDivisible(field)) {
+                writePiece(message.slice(written, fields.start()), change, out);
+                var content = apply(fields.value(), field.getMessageType(), within(field.getNumber(), change));
+                out.write(ByteBuffer.wrap(prefix(field.getNumber(), content.size())));
+                out.write(content.buffer());
+                written = fields.end();
+            } else if (fields.end() - written >= PIECE_BYTES) {
+                writePiece(message.slice(written, fields.end()), change, out);
+                written = fields.end();
+            }
+        }
+        writePiece(message.slice(written), change, out);
+    }
+
+    private static void writePiece(Payload piece, UnaryOperator<Payload> change, Spool.SpoolFile out)
+            throws IOException {
+        if (!piece.isEmpty()) {
+            out.write(change.apply(piece).buffer());
+        }
+    }
+
+    /// Returns whether the field is a message with any number of key-values, such as a range in a transaction.
+    private static boolean isDivisible(FieldDescriptor field) {
+        return field.getType() == FieldDescriptor.Type.MESSAGE
+                && !field.getMessageType().equals(KeyValue.getDescriptor())
+                && !field.getMessageType().equals(Event.getDescriptor());
+    }
+
+    /// Returns the change for the content of a field.
+    private static UnaryOperator<Payload> within(int number, UnaryOperator<Payload> change) {
+        return piece -> {
+            var prefix = prefix(number, piece.size());
+            var field = ByteBuffer.allocate(prefix.length + piece.size())
+                    .put(prefix)
+                    .put(piece.buffer());
+            var changed = new FieldCursor(change.apply(Payload.of(field.array())));
+            return changed.next() ? changed.value() : Payload.EMPTY;
+        };
+    }
+
+    /// Returns the tag and the length of a field.
+    private static byte[] prefix(int number, int length) {
+        var bytes =
+                new byte[CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt32SizeNoTag(length)];
+        var out = CodedOutputStream.newInstance(bytes);
+        try {
+            out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+            out.writeUInt32NoTag(length);
+        } catch (IOException wrongSize) {
+            throw new IllegalStateException("a field prefix differs from its computed size", wrongSize);
+        }
+        return bytes;
+    }
+}
