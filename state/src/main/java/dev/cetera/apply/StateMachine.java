@@ -113,7 +113,6 @@ public final class StateMachine implements Closeable {
     private long requestId;
 
     private LongConsumer spillListener = _ -> {};
-    private final Runnable onSpill = () -> spillListener.accept(requestId);
 
     private StateMachine(
             Backend backend,
@@ -617,7 +616,7 @@ public final class StateMachine implements Closeable {
 
     /// Runs a step that makes all of an entry's changes to the backend. If the disk is full, it has no effect.
     private <T> Outcome<T> inTransaction(Entry entry, Step<T> step) throws IOException {
-        try (var txn = store.beginBounded(onSpill)) {
+        try (var txn = store.beginBounded(() -> spillListener.accept(requestId))) {
             try {
                 var outcome = step.run(txn);
                 end(txn, entry);
