@@ -17,6 +17,8 @@ public final class SortMemory {
     /// A sort within this fraction of a small response needs no reservation.
     private static final int FREE_DIVISOR = 16;
 
+    /// The memory of one sort.
+    ///
     /// @param release must be run once, when the memory is no longer used
     public record Grant(long bytes, Runnable release) {}
 

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -102,7 +101,7 @@ final class RangeRequestsTest {
                         .containsExactly(
                                 new RangeCursor.Part(expected.kvs().size(), bytes, expected.more(), all.count()));
                 var streamed = new ArrayList<KeyValue>();
-                for (List<KeyValue> chunk; !(chunk = cursor.next(100)).isEmpty(); ) {
+                for (var chunk = cursor.next(100); !chunk.isEmpty(); chunk = cursor.next(100)) {
                     streamed.addAll(chunk);
                 }
                 assertThat(streamed).as("%s", request).isEqualTo(expected.kvs());

@@ -15,6 +15,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -60,7 +61,7 @@ final class LongKeysTest {
         });
     }
 
-    private static void check(View view, long at, TreeMap<String, Long> live, Random random) throws IOException {
+    private static void check(View view, long at, SortedMap<String, Long> live, Random random) throws IOException {
         var first = anyKey(random);
         var end = random.nextBoolean() ? "z" : Collections.max(List.of(first, anyKey(random)));
         var expected = live.subMap(first, end);

@@ -20,6 +20,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 
 /// Serves a unary method. Thread-safe.
@@ -108,11 +109,13 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
         @Override
         public void done(A value) {
             memory.release();
-            if (value instanceof RangeEncoder reply && reply.rest() instanceof StreamedRange rest) {
+            if (value instanceof RangeEncoder reply && reply.rest() != null) {
+                var rest = Objects.requireNonNull(reply.rest());
                 sendStreamed(reply.outline(rest), rest, reply::with);
                 return;
             }
-            if (value instanceof StreamedResponse<?> response && response.rest() instanceof StreamedRange rest) {
+            if (value instanceof StreamedResponse<?> response && response.rest() != null) {
+                var rest = Objects.requireNonNull(response.rest());
                 var outline = response.outline();
                 sendStreamed(outline, rest, kvs -> StreamedResponse.complete(outline.fill(kvs)));
                 return;
