@@ -39,8 +39,7 @@ public enum Refusal {
     /// any, have been applied.
     ANSWER_TOO_LARGE(
             Code.RESOURCE_EXHAUSTED,
-            "etcdserver: answer is too large to be held, ask for less (changes, if any, are made): "
-                    + "the memory for sorts and unsent responses is in use; set a limit, read in key order, or raise -Xmx"),
+            "etcdserver: answer is too large to be held, ask for less (changes, if any, are made)"),
 
     LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
     MEMBER_NOT_FOUND(Code.NOT_FOUND, "etcdserver: member not found"),
