@@ -22,6 +22,8 @@ public final class Reservation {
 
     /// Receives the end of a wait.
     public interface WaitListener {
+        /// Called once, when the wait has ended.
+        ///
         /// @param admitted false if the reservation was released meanwhile, or the budget has given up
         void done(boolean admitted);
     }

@@ -83,7 +83,7 @@ final class DeletionLoads {
         }
         try (var timer = Executors.newSingleThreadScheduledExecutor()) {
             var _ = timer.scheduleWithFixedDelay(renewAll, 0, 1, TimeUnit.SECONDS);
-            fill(keys, index -> 1 + index % count);
+            fill(keys, index -> 1L + index % count);
         }
         renewAll.run();
         // The leader looks for expired leases twice a second, so the time is up to half a second too long.
