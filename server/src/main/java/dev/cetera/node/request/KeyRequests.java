@@ -39,6 +39,9 @@ final class KeyRequests {
     /// keys.
     private static final long MAX_INLINE_KEYS = 16;
 
+    /// The size above which the response to a read of one key is streamed.
+    private static final int MAX_INLINE_KEY_VALUE_BYTES = 256 << 10;
+
     private final StateMachine machine;
     private final Store store;
     private final RaftRequests requests;
@@ -157,8 +160,8 @@ final class KeyRequests {
     }
 
     /// Returns whether a single key-value must be streamed, so that its response can wait for memory.
-    private boolean isLarge(RangeBatch.Result found) {
-        return !found.kvs().isEmpty() && found.kvs().getFirst().listedBytes() > responses.listedBytes();
+    private static boolean isLarge(RangeBatch.Result found) {
+        return !found.kvs().isEmpty() && found.kvs().getFirst().listedBytes() > MAX_INLINE_KEY_VALUE_BYTES;
     }
 
     private void readWithCursor(
