@@ -94,7 +94,7 @@ final class StoredRevision implements RevisionChanges {
     private long countRecords() throws IOException {
         var tail = view.tail();
         if (revision >= tail.firstMain()) {
-            return tail.position(revision + 1) - tail.position(revision);
+            return (long) tail.position(revision + 1) - tail.position(revision);
         }
         var records = snapshot.cursor(Bucket.KEY);
         var _ = records.seek(Revision.putKey(revision + 1, 0));

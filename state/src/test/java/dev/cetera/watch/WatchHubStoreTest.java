@@ -140,7 +140,7 @@ class WatchHubStoreTest {
                     ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
             backend.consistentIndex(2);
             while (compaction.step()) {}
-            assertThat(compaction.removed()).isEqualTo(2 * keys);
+            assertThat(compaction.removed()).isEqualTo(2L * keys);
             client.room = Integer.MAX_VALUE;
             hub.ready(stream);
             run(hub);
