@@ -27,8 +27,8 @@ public final class Attachments {
     /// Like `keys`, at a revision. Returns null once that revision is compacted.
     public @Nullable List<byte[]> keysAt(long revision, long lease, long afterRevision, byte[] from, int most)
             throws IOException {
-        return store.<@Nullable List<byte[]>>withView(view ->
-                view.refusal(revision) != null ? null : keys(view, revision, lease, afterRevision, from, most));
+        return store.<@Nullable List<byte[]>>withView(
+                view -> view.refusal(revision) != null ? null : keys(view, revision, lease, afterRevision, from, most));
     }
 
     private static List<byte[]> keys(View view, long at, long lease, long afterRevision, byte[] from, int most)

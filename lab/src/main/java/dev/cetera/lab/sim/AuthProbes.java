@@ -126,7 +126,8 @@ final class AuthProbes {
                 if (rest == null) {
                     check(response.message());
                 } else {
-                    rest.all(Callback.onTheWayTo(this, keys -> check(response.outline().fill(keys))));
+                    rest.all(Callback.onTheWayTo(
+                            this, keys -> check(response.outline().fill(keys))));
                 }
             }
 

@@ -38,8 +38,8 @@ class LargeRevisionInteropTest {
     private static final long LEASE = 7;
 
     private final Program etcd = Program.etcd("3.7");
-    private final Program cetera = Program.underTest()
-            .with(Map.of("CETERA_JAVA_OPTS", "-Xmx96m", "ETCD_INITIAL_CLUSTER_RELEASE", "3.7"));
+    private final Program cetera =
+            Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx96m", "ETCD_INITIAL_CLUSTER_RELEASE", "3.7"));
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -84,7 +84,8 @@ class LargeRevisionInteropTest {
         var java = cluster.member(1);
         cluster.moveLeader(cluster.member(0));
         var _ = go.lease(Cluster.PATIENCE)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600).build());
+                .leaseGrant(
+                        LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600).build());
         fill(cluster.direct(java), "plain", 0);
         fill(cluster.direct(java), "leased", LEASE);
 
@@ -117,7 +118,9 @@ class LargeRevisionInteropTest {
         long size = Files.size(backend);
 
         var _ = KVGrpc.newFutureStub(cluster.direct(member).channel()).deleteRange(deletePrefix("key"));
-        cluster.eventually("the delete is in the log and makes the backend grow", () -> cluster.status(member).getRaftIndex() > index && Files.size(backend) > size);
+        cluster.eventually(
+                "the delete is in the log and makes the backend grow",
+                () -> cluster.status(member).getRaftIndex() > index && Files.size(backend) > size);
         member.kill();
         member.start(etcd);
 

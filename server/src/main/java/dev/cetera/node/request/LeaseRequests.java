@@ -128,7 +128,8 @@ final class LeaseRequests {
                 authorizer,
                 Authorization::somebody,
                 callback,
-                _ -> engine.leaseRouter().timeToLive(request.toBuilder().clearKeys().build(), known));
+                _ -> engine.leaseRouter()
+                        .timeToLive(request.toBuilder().clearKeys().build(), known));
     }
 
     /// Completes a response with the lease's keys, if the caller may read them all.

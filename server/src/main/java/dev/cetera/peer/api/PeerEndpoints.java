@@ -224,7 +224,8 @@ public final class PeerEndpoints {
                 }
                 var response = LeaseInternalResponse.newBuilder()
                         .setLeaseTimeToLiveResponse(found.toBuilder().setHeader(ResponseHeader.getDefaultInstance()));
-                reply.accept(new Response(200, Response.PROTOBUF, response.build().toByteString(), Map.of()));
+                reply.accept(
+                        new Response(200, Response.PROTOBUF, response.build().toByteString(), Map.of()));
             }
 
             @Override

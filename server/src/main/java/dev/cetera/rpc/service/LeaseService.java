@@ -40,7 +40,8 @@ final class LeaseService {
                         .stream(
                                 LeaseGrpc.getLeaseKeepAliveMethod(),
                                 new KeepAliveStream(node, limits.maxMessageBytes(), interceptor))
-                        .streamedUnary(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
+                        .streamedUnary(
+                                LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
                         .unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.parser(), this::leases)
                         .build();
     }
