@@ -61,6 +61,8 @@ public final class IndexMaintenance {
         this.runs = new RunSet(runs, checkpoint.revision(), checkpoint.purgedRevision());
         this.irregularRevision = checkpoint.irregularRevision();
         this.obsolete = checkpoint.obsolete();
+        // A merge before the backend is attached must not delete the runs that it names.
+        this.uncommitted = !runs.isEmpty();
     }
 
     /// Returns the latest runs. Thread-safe.

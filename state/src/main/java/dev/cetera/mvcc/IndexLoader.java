@@ -173,7 +173,7 @@ final class IndexLoader {
                 }
             }
         } else if (index.isFull()) {
-            index.flush(); // no merge, which would delete runs that the backend still names
+            index.flush();
         }
     }
 }

@@ -18,6 +18,7 @@ import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,8 @@ final class IndexChecks {
     void started(StateMachine machine) throws IOException {
         var runs = observed.takeBackendReplaced() ? null : startRuns;
         var open = observed.openFiles();
+        var stored = files(observed);
+        var needed = new TreeSet<>(open);
         if (runs == null) {
             checkpointed = false;
             if (machine.store().view().revision() > 1) {
@@ -100,14 +103,19 @@ final class IndexChecks {
                 events.accept("rebuild");
             }
         } else {
-            check(open.equals(runs.files), () -> name + " rebuilds its index, although " + runs.files + " are intact");
+            // A start that has much to add writes further runs, and may merge these.
+            needed.addAll(runs.files);
+            check(
+                    stored.containsAll(runs.files),
+                    () -> name + " rebuilds its index, although " + runs.files + " are intact");
             events.accept(open.isEmpty() ? "start without runs" : "start with runs");
             if (runs.lacksEntries && !rebuilt) {
                 events.accept("entries dropped");
             }
         }
-        var stored = files(observed);
-        check(stored.equals(open), () -> name + " keeps the index files " + stored + ", and uses " + open);
+        check(
+                stored.equals(List.copyOf(needed)),
+                () -> name + " keeps the index files " + stored + ", and uses " + open);
         damaged = false;
         try (var file = machine.backend().snapshot()) {
             compactedAtStart = file.compaction(MetaKey.FINISHED_COMPACTION);
