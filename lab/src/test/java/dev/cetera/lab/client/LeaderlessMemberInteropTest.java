@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -89,12 +90,14 @@ class LeaderlessMemberInteropTest {
 
         var balanced = connect(all);
         await("all are connected", SOON, () -> balanced.connectedEndpoints().equals(all));
+        all.forEach(_ -> balanced.kv().get("k")); // any login happens before the partition
 
         isolate(cluster, victim);
-        // One read and one write go to each member, before the victim has noticed the partition.
+        // Reads and writes go to each member, before the victim has noticed the partition. A retry also advances the
+        // round-robin, so one write per member could miss the victim.
         var reads = all.stream().map(_ -> balanced.kv().async().get("k")).toList();
-        var writes = all.stream()
-                .map(key -> balanced.kv().async().put("in doubt " + key, ""))
+        var writes = IntStream.range(0, 4 * all.size())
+                .mapToObj(key -> balanced.kv().async().put("in doubt " + key, ""))
                 .toList();
         client.endpoints(all);
         majority.kv().put(PREFIX + "during", "");
