@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -57,6 +58,8 @@ public final class Store implements Closeable {
     private volatile CompactionHashes compactionHashes = new CompactionHashes();
 
     private volatile boolean closed;
+    private volatile boolean spilling;
+    private final AtomicLong spillSteps = new AtomicLong();
 
     @SuppressWarnings("this-escape") // the view only stores the reference
     private Store(
@@ -216,8 +219,13 @@ public final class Store implements Closeable {
         return new TxnSpill(backend, index, maintenanceLock);
     }
 
+    void setSpilling(boolean now) {
+        spilling = now;
+    }
+
     /// Empties the tail, after the current transaction has written all of it to the backend file.
     void spilled() {
+        spillSteps.incrementAndGet();
         tail = new Tail();
     }
 
@@ -288,6 +296,16 @@ public final class Store implements Closeable {
     /// See [KeyIndex#isBehind].
     public boolean isIndexBehind() {
         return index.isBehind();
+    }
+
+    /// Returns whether the applier is writing a transaction to disk, or waits to.
+    public boolean isSpilling() {
+        return spilling;
+    }
+
+    /// Returns a counter that grows while such a transaction makes progress.
+    public long spillSteps() {
+        return spillSteps.get();
     }
 
     /// See [KeyIndex#isFull].

@@ -155,6 +155,7 @@ public final class WriteTxn implements AutoCloseable {
 
     private void spill() throws IOException {
         if (spill == null) {
+            store.setSpilling(true);
             onSpill.run();
             events.clear();
             spill = store.beginSpill();
@@ -187,6 +188,7 @@ public final class WriteTxn implements AutoCloseable {
     @Override
     public void close() {
         if (spill != null) {
+            store.setSpilling(false);
             spill.close();
             spill = null;
         }

@@ -247,9 +247,9 @@ public final class Engine implements RaftReceiver {
         this.committer = committer(result, environment);
         this.diskStallStepDown = new DiskStallStepDown(
                 this::status,
-                this::backendIsBehind,
+                () -> backendIsBehind() || machine.store().isSpilling(),
                 this::isDiskFull,
-                machine.backend()::committedIndex,
+                this::backendProgress,
                 () -> loops.raft(new RaftLoop.Input.StepDown()),
                 time.nanos());
         loops.connect(raft, walWriter, applier, committer);
@@ -523,6 +523,13 @@ public final class Engine implements RaftReceiver {
         return !backendShare.allows(machine.backend().pendingBytes())
                 || machine.store().isIndexBehind()
                 || applyBackpressure.isDiskFull();
+    }
+
+    /// Returns a number that changes whenever the backend makes progress. The steps of a transaction that is rolled
+    /// back for lack of disk space are none.
+    private long backendProgress() {
+        return machine.backend().committedIndex()
+                + (applyBackpressure.isDiskFull() ? 0 : machine.store().spillSteps());
     }
 
     private boolean isDiskFull() {

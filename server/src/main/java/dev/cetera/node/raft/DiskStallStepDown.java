@@ -27,11 +27,11 @@ public final class DiskStallStepDown {
     private final Supplier<Status> status;
     private final BooleanSupplier isBehind;
     private final BooleanSupplier isFull;
-    private final LongSupplier committedIndex;
+    private final LongSupplier progress;
     private final Runnable stepAside;
 
-    /// The backend's committed index at the last check.
-    private long lastCommittedIndex;
+    /// The backend's progress at the last check.
+    private long lastProgress;
 
     /// The last time at which the backend made progress or was not behind.
     private long lastProgressNanos;
@@ -44,30 +44,30 @@ public final class DiskStallStepDown {
 
     /// Creates the check.
     ///
-    /// @param isBehind returns whether writes are delayed because too many changes await a backend commit
+    /// @param isBehind returns whether writes are delayed by changes that await a backend commit
     /// @param isFull returns whether the disk is full
-    /// @param committedIndex returns the last index committed to the backend
+    /// @param progress returns a number that changes whenever the backend has written something
     /// @param stepAside transfers leadership if the other members have a quorum without this one
     public DiskStallStepDown(
             Supplier<Status> status,
             BooleanSupplier isBehind,
             BooleanSupplier isFull,
-            LongSupplier committedIndex,
+            LongSupplier progress,
             Runnable stepAside,
             long nowNanos) {
         this.status = status;
         this.isBehind = isBehind;
         this.isFull = isFull;
-        this.committedIndex = committedIndex;
+        this.progress = progress;
         this.stepAside = stepAside;
         this.lastProgressNanos = nowNanos;
         this.lastAttemptNanos = nowNanos;
     }
 
     public void check(long nowNanos) {
-        long index = committedIndex.getAsLong();
-        if (!isBehind.getAsBoolean() || index != lastCommittedIndex) {
-            lastCommittedIndex = index;
+        long current = progress.getAsLong();
+        if (!isBehind.getAsBoolean() || current != lastProgress) {
+            lastProgress = current;
             lastProgressNanos = nowNanos;
             logged = false;
             return;

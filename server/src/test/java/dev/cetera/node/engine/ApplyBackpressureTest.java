@@ -101,4 +101,29 @@ class ApplyBackpressureTest {
         assertThat(full.get("0/0")).isNull();
         assertThat(full.fatal).isEmpty();
     }
+
+    /// Applies a large delete that makes no progress for `seconds`, and returns whether the leader has kept its role.
+    private boolean leadsAfterStalledSpill(int seconds) throws Exception {
+        start(5_000);
+        var leader = cluster.leader();
+        leader.engine().machine().onSpill(_ -> {
+            leader.engine().sweep();
+            cluster.time.skip(seconds * 1_000L);
+            leader.engine().sweep();
+        });
+        leader.propose(delete("0", "a"));
+        cluster.pass(1_000);
+        assertThat(leader.get("0/0")).isNull();
+        return leader.leads();
+    }
+
+    @Test
+    void aLeaderStepsDownIfItsDiskHangsDuringALargeEntry() throws Exception {
+        assertThat(leadsAfterStalledSpill(61)).isFalse();
+    }
+
+    @Test
+    void aLeaderStaysThroughASlowStepOfALargeEntry() throws Exception {
+        assertThat(leadsAfterStalledSpill(30)).isTrue();
+    }
 }
