@@ -104,7 +104,7 @@ public record HeapPlan(long heapBytes) {
         EVENT_RING(Use.MEMBER, 4, 0, 64),
         /// The unread events at which no more are sent. A round in progress may use the rest of [#EVENTS].
         UNREAD_EVENTS(Use.NESTED, 32),
-        /// The events of one revision in a watch response, which are part of [#EVENTS].
+        /// The most events that are prepared at once, which are part of [#EVENTS]. More are streamed.
         REVISION_EVENTS(Use.NESTED, 32),
         SIMPLE_TOKENS(Use.MEMBER, 2),
         V2_HISTORY(Use.MEMBER, 2, 0, 64),

@@ -548,7 +548,7 @@ public final class Engine implements RaftReceiver {
                 || machine.store().isIndexFull();
     }
 
-    /// Makes the budgets for the state, backend changes and buffered responses borrow from a pool.
+    /// Makes the budgets for the state, backend changes and sorts borrow from a pool.
     public void join(HeapPool pool) {
         pool.add(backendShare, machine.backend()::pendingBytes);
         machine.memory().join(pool);
