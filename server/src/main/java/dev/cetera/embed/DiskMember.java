@@ -86,6 +86,7 @@ final class DiskMember implements NodeFactory.Running {
         }
         long seed = ThreadLocalRandom.current().nextLong();
         var environment = NodeEnvironment.of(TimeSource.system(), peerAccess.link(), peerAccess.peers(), seed, end)
+                .withRebuildThreads(Runtime.getRuntime().availableProcessors())
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withMeters(nodeMetrics)

@@ -30,6 +30,7 @@ public final class NodeEnvironment {
     private NodeMetrics nodeMetrics = NodeMetrics.NONE;
     private UnaryOperator<String> resolve = url -> url;
     private Executor reading = Runnable::run;
+    private int rebuildThreads = 1;
     private Runnable continueSoon = () -> {};
     private Runnable beforePublished = () -> {};
     private Runnable published = () -> {};
@@ -67,6 +68,7 @@ public final class NodeEnvironment {
         other.nodeMetrics = nodeMetrics;
         other.resolve = resolve;
         other.reading = reading;
+        other.rebuildThreads = rebuildThreads;
         other.continueSoon = continueSoon;
         other.beforePublished = beforePublished;
         other.published = published;
@@ -121,6 +123,11 @@ public final class NodeEnvironment {
     /// readers.
     public NodeEnvironment withReading(Executor readers) {
         return with(other -> other.reading = readers);
+    }
+
+    /// Sets the number of threads that rebuild the key index. The default of 1 is deterministic.
+    public NodeEnvironment withRebuildThreads(int threads) {
+        return with(other -> other.rebuildThreads = threads);
     }
 
     /// Sets the hook that schedules the next [dev.cetera.node.engine.Engine#compactMore] after a pause.
@@ -198,6 +205,10 @@ public final class NodeEnvironment {
 
     public Executor reading() {
         return reading;
+    }
+
+    public int rebuildThreads() {
+        return rebuildThreads;
     }
 
     public Runnable continueSoon() {
