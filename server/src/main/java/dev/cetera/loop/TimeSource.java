@@ -8,6 +8,11 @@ public interface TimeSource {
     /// Returns wall-clock time in nanoseconds since the Unix epoch.
     long unixNanos();
 
+    /// Blocks the calling thread. Only a member that is starting may do so.
+    default void sleep(long millis) throws InterruptedException {
+        Thread.sleep(millis);
+    }
+
     static TimeSource system() {
         return new TimeSource() {
             @Override

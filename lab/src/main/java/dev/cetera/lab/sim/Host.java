@@ -559,7 +559,16 @@ final class Host implements SimChannel.Target {
     /// Stops the process and replaces its disk with an empty one.
     void loseDisk() {
         trace.add(name, "loses its disk");
-        disk = diskDecorator.apply(new FakeDisk(random.nextLong()));
+        replaceDisk(new FakeDisk(random.nextLong()));
+    }
+
+    /// Stops the process and replaces its disk. The host can start again even if its member was removed.
+    void replaceDisk(FakeDisk other) {
+        disk = diskDecorator.apply(other);
+        gone = false;
+        corruptFile = null;
+        indexChecks = new IndexChecks(name, environment::indexEvent);
+        indexFaults = new IndexFaults();
         end();
     }
 

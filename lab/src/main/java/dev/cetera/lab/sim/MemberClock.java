@@ -38,6 +38,12 @@ final class MemberClock implements TimeSource {
         return UNIX_ORIGIN + nanos() + jump;
     }
 
+    /// Interrupts the caller, because no simulation time can pass while it blocks.
+    @Override
+    public void sleep(long millis) throws InterruptedException {
+        throw new InterruptedException();
+    }
+
     /// Returns whether this clock has no drift.
     boolean isTrue() {
         return rate == TRUE;

@@ -109,6 +109,16 @@ final class Network {
         });
     }
 
+    /// Gives a URL to a host, at once.
+    void assign(String url, Host host) {
+        byUrl.put(url, host);
+    }
+
+    /// Makes a URL unreachable, at once.
+    void release(String url) {
+        byUrl.remove(url);
+    }
+
     @Nullable
     Host at(String url) {
         return byUrl.get(url);
@@ -321,7 +331,7 @@ final class Network {
             if (route(sender, to).cut) {
                 return; // the route was cut while the message was in flight
             }
-            if (!to.isUp() || to.life() != target) {
+            if (!to.isUp() || to.life() != target || isInOtherCluster(to)) {
                 unreachable(message.to(), 0);
                 return;
             }
@@ -356,7 +366,7 @@ final class Network {
         private @Nullable Host find(long member) {
             var url = known.get(member);
             var host = url == null ? null : byUrl.get(url);
-            return host == null || host == sender ? remotes.get(member) : host;
+            return host == null || host == sender || isInOtherCluster(host) ? remotes.get(member) : host;
         }
 
         @Override
@@ -399,7 +409,7 @@ final class Network {
         public void sendSnapshot(OutgoingSnapshot snapshot) {
             var to = find(snapshot.message().to());
             trace.add(sender.name, "->", to == null ? "nobody" : to.name, MessageFormatter.of(snapshot.message()));
-            if (to == null) {
+            if (to == null || isInOtherCluster(to)) {
                 new Transfer(this, sender, snapshot).end(false);
                 return;
             }

@@ -102,7 +102,7 @@ final class ForceNewClusterGuard {
 
     private void pause() throws StartException {
         try {
-            Thread.sleep(config.tickMillis());
+            environment.time().sleep(config.tickMillis());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new StartException("interrupted while querying the other members", interrupted);
