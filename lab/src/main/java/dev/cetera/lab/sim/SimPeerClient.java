@@ -202,6 +202,17 @@ final class SimPeerClient implements PeerClient {
     }
 
     @Override
+    public CompletableFuture<Void> announce(String peerUrl, List<String> ownUrls) {
+        return sendToProcess(peerUrl, (peer, response) -> {
+            var joiner = peer.joiner();
+            if (joiner != null) {
+                joiner.learn(ownUrls);
+            }
+            response.complete(null);
+        });
+    }
+
+    @Override
     public CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
         return send(peerUrl, (peer, response) -> peer.desk().join(request, false, to(response, response::complete)));
     }

@@ -41,6 +41,8 @@ public final class Autopilot {
     private final JoinRequests joinRequests;
     private final QuotaTask quota;
     private final HashCheck hashCheck;
+    private final HistoryRecorder recorder;
+    private final Announcer announcer;
     private final AtomicBoolean running = new AtomicBoolean();
     private final CompletableFuture<Void> promoted = new CompletableFuture<>();
 
@@ -55,13 +57,15 @@ public final class Autopilot {
     /// Creates the autopilot of a member.
     ///
     /// @param passwords checks passwords
-    /// @param maintenance runs a defragmentation
+    /// @param maintenance runs a defragmentation, and writes the history
     /// @param keyHashes computes hashes of all keys
     public Autopilot(
             Engine engine, BlockingExecutor passwords, BlockingExecutor maintenance, BlockingExecutor keyHashes) {
         this.engine = engine;
         this.quota = new QuotaTask(engine, maintenance);
-        this.observer = new Observer(engine, quota::activity);
+        this.recorder = new HistoryRecorder(engine, maintenance);
+        this.announcer = new Announcer(engine);
+        this.observer = new Observer(engine, quota::activity, recorder::history);
         this.joinRequests = new JoinRequests(engine, passwords);
         this.hashCheck = new HashCheck(engine, keyHashes);
         this.nextRoundNanos = engine.time().nanos();
@@ -119,6 +123,8 @@ public final class Autopilot {
     public void tick() {
         long now = engine.time().nanos();
         checkPromoted();
+        recorder.tick(now);
+        announcer.tick(now, recorder.history());
         if (engine.status().leader() != 0) {
             quota.tick();
             hashCheck.tick(now);

@@ -5,6 +5,7 @@ import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.version.Feature;
 import java.util.List;
@@ -16,18 +17,26 @@ import java.util.function.Supplier;
 public final class Observer {
     private final Engine engine;
     private final Supplier<String> activity;
+    private final Supplier<ClusterHistory> history;
+
+    /// Creates the observer of a member without `--autopilot`.
+    public Observer(Engine engine) {
+        this(engine, () -> "", () -> new ClusterHistory(List.of(), ClusterHistory.explicitToken(engine.config())));
+    }
 
     /// Creates an observer.
     ///
     /// @param activity supplies [MemberReport#getActivity]
-    public Observer(Engine engine, Supplier<String> activity) {
+    Observer(Engine engine, Supplier<String> activity, Supplier<ClusterHistory> history) {
         this.engine = engine;
         this.activity = activity;
+        this.history = history;
     }
 
     public MemberReport report() {
         var config = engine.config();
         var memory = engine.machine().memory();
+        var known = history.get();
         return MemberReport.newBuilder()
                 .setState(MemberReport.State.RUNNING)
                 .setID(engine.memberId())
@@ -40,6 +49,9 @@ public final class Observer {
                 .setQuotaBytes(config.effectiveQuotaBytes())
                 .setOutOfMemory(memory.usedBytes() > memory.limitBytes())
                 .setActivity(activity.get())
+                .setClusterID(engine.clusterId())
+                .addAllHistory(known.members())
+                .addAllTokenHashes(known.tokenHashes())
                 .build();
     }
 

@@ -96,6 +96,7 @@ public final class Engine implements RaftReceiver {
     private static final Log LOG = Log.of("etcdserver");
 
     private final MemberConfig config;
+    private final Disk disk;
     private final PresentedRelease release;
     private final TimeSource time;
     private final RaftTransport transport;
@@ -172,6 +173,7 @@ public final class Engine implements RaftReceiver {
 
     private Engine(MemberConfig config, Bootstrap.Result result, NodeEnvironment environment) {
         this.config = config;
+        this.disk = result.disk();
         this.release = environment.release();
         this.time = environment.time();
         this.transport = environment.link();
@@ -375,6 +377,10 @@ public final class Engine implements RaftReceiver {
 
     public MemberConfig config() {
         return config;
+    }
+
+    public Disk disk() {
+        return disk;
     }
 
     public RaftTransport link() {

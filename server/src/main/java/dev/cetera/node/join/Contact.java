@@ -3,6 +3,7 @@ package dev.cetera.node.join;
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.Member;
 import dev.cetera.logs.Log;
+import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import java.util.List;
@@ -32,6 +33,18 @@ record Contact(
                         : CompletableFuture.completedFuture(new Contact(url, report, null, "")))
                 .exceptionally(failed -> new Contact(
                         url, null, null, String.valueOf(PeerException.of(failed).getMessage())));
+    }
+
+    /// Returns what the running ones of these contacts know of their cluster, including its present members.
+    static ClusterHistory history(List<Contact> contacts) {
+        var history = ClusterHistory.NONE;
+        for (var contact : contacts) {
+            if (contact.report != null && contact.cluster != null) {
+                history = history.with(ClusterHistory.of(contact.report))
+                        .with(contact.members().stream().filter(Member::started).toList());
+            }
+        }
+        return history;
     }
 
     boolean is(MemberReport.State state) {

@@ -5,6 +5,7 @@ import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
+import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -68,6 +69,11 @@ record JoinPlanner(
         return initial == null || self.getState() != MemberReport.State.EMPTY
                 ? new Wait("waiting for a running member to respond: " + contacts)
                 : bootstrap(initial);
+    }
+
+    /// Returns what the running contacts know of their cluster.
+    ClusterHistory history() {
+        return Contact.history(contacts);
     }
 
     private List<Contact> where(Predicate<Contact> condition) {

@@ -17,6 +17,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.AutopilotFile;
+import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.bootstrap.NewDirectory;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.MemberConfig;
@@ -29,6 +30,7 @@ import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -62,8 +64,10 @@ public final class Joiner {
     private final InitialCluster configured;
     private final boolean mayBootstrap;
     private final long id;
-    private final long startNanos;
     private final Set<String> knownUrls = new ConcurrentSkipListSet<>();
+
+    /// When the first attempt began. The owner serves the peer URLs from then on.
+    private volatile @Nullable Long startNanos;
 
     private volatile String damage;
     private volatile AutopilotFile stored;
@@ -88,7 +92,6 @@ public final class Joiner {
         this.stored = stored;
         this.damage = damage;
         this.id = stored.joinId() != 0 ? stored.joinId() : environment.random().nextLong() | 1;
-        this.startNanos = environment.time().nanos();
         learn(stored.knownPeerUrls());
     }
 
@@ -158,6 +161,8 @@ public final class Joiner {
                 .setAutopilot(true)
                 .setInitialCluster(mayBootstrap ? configured.toString() : "")
                 .addAllKnownPeerURLs(knownUrls)
+                .addAllTokenHashes(ClusterHistory.explicitToken(config))
+                .setActivity(loggedStatus)
                 .build();
     }
 
@@ -179,8 +184,11 @@ public final class Joiner {
     /// @param blocking runs the disk I/O
     /// @return whether the directory is ready. Fails with an [IOException] if the member cannot start
     public CompletableFuture<Boolean> attempt(PeerClient client, Executor blocking) {
+        long now = environment.time().nanos();
+        long start = Objects.requireNonNullElse(startNanos, now);
+        startNanos = start;
         // Evaluated first, so that the queries cover every member that dialed this one during that time.
-        boolean listened = environment.time().nanos() - startNanos >= LISTEN_ELECTIONS * config.electionNanos();
+        boolean listened = now - start >= LISTEN_ELECTIONS * config.electionNanos();
         var queries =
                 contactUrls().stream().map(url -> Contact.query(client, url)).toList();
         return CompletableFutures.all(queries)
@@ -227,7 +235,7 @@ public final class Joiner {
                 return CompletableFuture.completedFuture(true);
             }
             case JoinPlanner.Start start -> {
-                start(start);
+                start(start, planner.history());
                 return CompletableFuture.completedFuture(true);
             }
         }
@@ -284,11 +292,14 @@ public final class Joiner {
                 environment.metrics(),
                 "bootstrapping cluster " + MemberId.text(cluster.clusterId())
                         + ", because all initial members are empty");
+        new ClusterHistory(List.of(), List.of(ClusterHistory.tokenHash(config.clusterToken())))
+                .with(cluster.members())
+                .write(disk, config.memberDir());
         directory.bootstrap(id, cluster);
         finish(List.of());
     }
 
-    private void start(JoinPlanner.Start plan) throws IOException {
+    private void start(JoinPlanner.Start plan, ClusterHistory history) throws IOException {
         var members = plan.cluster().members();
         directory.checkLearners(members, plan.release());
         if (!damage.isEmpty()) {
@@ -302,6 +313,7 @@ public final class Joiner {
             directory.prepare();
         }
         store(members, false);
+        history.write(disk, config.memberDir());
         AutopilotAction.JOIN.record(
                 environment.metrics(),
                 "starting as member " + MemberId.text(plan.id()) + ", which cluster "

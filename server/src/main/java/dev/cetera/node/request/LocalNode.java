@@ -395,7 +395,7 @@ public final class LocalNode implements Node {
 
     private Observer observer() {
         var autopilot = autopilot();
-        return autopilot == null ? new Observer(engine, () -> "") : autopilot.observer();
+        return autopilot == null ? new Observer(engine) : autopilot.observer();
     }
 
     @Override

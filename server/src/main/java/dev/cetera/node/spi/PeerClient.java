@@ -153,6 +153,11 @@ public interface PeerClient {
         return report(member.peerUrls().getFirst());
     }
 
+    /// Names this member's peer URLs to a member that waits to start, as every raft request does.
+    default CompletableFuture<Void> announce(String peerUrl, List<String> ownUrls) {
+        return CompletableFuture.failedFuture(new PeerException("this client cannot send an announcement"));
+    }
+
     /// See [dev.cetera.node.PeerRequestHandler#join].
     default CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
         return CompletableFuture.failedFuture(new PeerException("this client cannot send a join request"));

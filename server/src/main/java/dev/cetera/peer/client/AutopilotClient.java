@@ -10,6 +10,8 @@ import dev.cetera.cluster.Member;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.prometheus.MemberMetrics;
 import io.netty.handler.codec.http.HttpMethod;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// Sends the peer requests of autopilot and of the cluster status. Thread-safe.
@@ -55,6 +57,14 @@ final class AutopilotClient {
                 .setBackendBytes(
                         metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(Long.MAX_VALUE))
                 .setQuotaBytes(quota < 0 ? Long.MAX_VALUE : quota);
+    }
+
+    /// A waiting member reads the header of any request but that for its report, and responds with 503.
+    CompletableFuture<Void> announce(String url, List<String> ownUrls) {
+        var headers = Map.of("X-PeerURLs", String.join(",", ownUrls));
+        return http.ask(new PeerHttpClient.Call(
+                        HttpMethod.GET, url, "/version", "", ByteString.EMPTY, 0, MAX_RESPONSE, TIMEOUT_NANOS, headers))
+                .thenAccept(_ -> {});
     }
 
     CompletableFuture<JoinResponse> join(String url, JoinRequest request) {

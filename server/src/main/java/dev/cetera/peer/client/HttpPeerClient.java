@@ -28,6 +28,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -239,7 +240,9 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
         var path = "/members/promote/" + Long.toUnsignedString(learner);
         // While authentication is off, nothing has checked that the token can be a header value.
-        var header = token != null && token.chars().allMatch(c -> c > ' ' && c < 0x7f) ? token : null;
+        Map<String, String> headers = token != null && token.chars().allMatch(c -> c > ' ' && c < 0x7f)
+                ? Map.of("Authorization", token)
+                : Map.of();
         return tryPeerUrls(
                 leader,
                 url -> http.ask(new PeerHttpClient.Call(
@@ -251,7 +254,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                                 0,
                                 MAX_SMALL_RESPONSE,
                                 requestNanos,
-                                header))
+                                headers))
                         .thenApply(HttpPeerClient::parsePromotion));
     }
 
@@ -306,6 +309,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public CompletableFuture<MemberReport> report(Member member) {
         return autopilot.report(member);
+    }
+
+    @Override
+    public CompletableFuture<Void> announce(String peerUrl, List<String> ownUrls) {
+        return autopilot.announce(peerUrl, ownUrls);
     }
 
     @Override

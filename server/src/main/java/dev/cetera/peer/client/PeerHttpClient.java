@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Sends HTTP/1.1 requests to peers over pooled connections. One deadline per request covers everything from the
 /// name lookup to the last byte of the response. The client never offers another protocol.
@@ -49,7 +48,7 @@ public final class PeerHttpClient implements AutoCloseable {
     /// @param clusterId   sent as a header unless 0
     /// @param maxResponse the limit of the response body in bytes; a longer body fails the call
     /// @param nanos       the timeout of the whole call
-    /// @param token       a client's auth token, sent as the `Authorization` header unless null
+    /// @param headers     further headers
     record Call(
             HttpMethod method,
             String url,
@@ -59,8 +58,8 @@ public final class PeerHttpClient implements AutoCloseable {
             long clusterId,
             int maxResponse,
             long nanos,
-            @Nullable String token) {
-        /// Creates a call without a token.
+            Map<String, String> headers) {
+        /// Creates a call without further headers.
         Call(
                 HttpMethod method,
                 String url,
@@ -70,7 +69,7 @@ public final class PeerHttpClient implements AutoCloseable {
                 long clusterId,
                 int maxResponse,
                 long nanos) {
-            this(method, url, path, contentType, body, clusterId, maxResponse, nanos, null);
+            this(method, url, path, contentType, body, clusterId, maxResponse, nanos, Map.of());
         }
 
         /// Returns a failure in Go's format: `Get http://host:port/path: why`.
@@ -87,9 +86,7 @@ public final class PeerHttpClient implements AutoCloseable {
             if (!contentType.isEmpty()) {
                 headers.set("Content-Type", contentType);
             }
-            if (token != null) {
-                headers.set("Authorization", token);
-            }
+            this.headers.forEach(headers::set);
             if (from != 0) {
                 headers.set("X-Server-From", Long.toHexString(from));
             }

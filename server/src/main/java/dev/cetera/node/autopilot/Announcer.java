@@ -1,0 +1,60 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.api.ceterapb.KnownMember;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.node.bootstrap.ClusterHistory;
+import dev.cetera.node.engine.Engine;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Makes the cluster known at the peer URLs of its former members. Raft no longer dials them, so one that starts empty
+/// would otherwise bootstrap a second cluster.
+///
+/// [#tick] is confined to one thread; the requests complete on any.
+final class Announcer {
+    /// Several rounds fit into the two election timeouts for which an initial member listens before it bootstraps.
+    private static final int ROUNDS_PER_ELECTION = 2;
+
+    private final Engine engine;
+    private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+    private long nextNanos;
+
+    Announcer(Engine engine) {
+        this.engine = engine;
+        this.nextNanos = engine.time().nanos();
+    }
+
+    void tick(long now, ClusterHistory history) {
+        if (now - nextNanos < 0) {
+            return;
+        }
+        nextNanos = now + engine.config().electionNanos() / ROUNDS_PER_ELECTION;
+        for (var known : history.members()) {
+            var url = known.getPeerURL();
+            if (isFormer(known) && inFlight.add(url)) {
+                var _ = engine.peers()
+                        .report(url)
+                        .thenCompose(report -> isRelated(report, url, history)
+                                ? engine.peers().announce(url, engine.config().peerUrls())
+                                : CompletableFuture.completedFuture(null))
+                        .whenComplete((_, _) -> inFlight.remove(url));
+            }
+        }
+    }
+
+    private boolean isFormer(KnownMember known) {
+        return !known.getName().isEmpty()
+                && engine.membership().members().stream()
+                        .noneMatch(member -> member.peerUrls().contains(known.getPeerURL()));
+    }
+
+    /// Returns whether the process at a URL waits to start, and its flags name a member of this cluster.
+    private static boolean isRelated(MemberReport report, String url, ClusterHistory history) {
+        return report.getState() != MemberReport.State.RUNNING
+                && !history.contradicts(report.getTokenHashesList())
+                && (history.knows(report.getName(), List.of(url))
+                        || history.overlaps(ClusterHistory.ofInitialCluster(report.getInitialCluster())));
+    }
+}

@@ -1,0 +1,85 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.logs.Log;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.bootstrap.AutopilotFile;
+import dev.cetera.node.bootstrap.ClusterHistory;
+import dev.cetera.node.engine.Engine;
+import java.io.IOException;
+import java.util.List;
+
+/// Adds each member that this one sees to its [ClusterHistory], and stores that.
+///
+/// [#tick] is confined to one thread, and at most one write is in flight. [#history] is thread-safe.
+final class HistoryRecorder {
+    private static final long RETRY_NANOS = 60_000_000_000L;
+    private static final Log LOG = Log.of("autopilot");
+
+    private final Engine engine;
+    private final BlockingExecutor files;
+
+    private volatile ClusterHistory history;
+    private volatile ClusterHistory stored = ClusterHistory.NONE;
+    private volatile boolean writing;
+    private volatile long nextWriteNanos;
+    private List<Member> recorded = List.of();
+
+    HistoryRecorder(Engine engine, BlockingExecutor files) {
+        this.engine = engine;
+        this.files = files;
+        this.nextWriteNanos = engine.time().nanos();
+        var dir = engine.config().memberDir();
+        var known = ClusterHistory.NONE;
+        try {
+            stored = ClusterHistory.read(engine.disk(), dir);
+            known = stored.equals(ClusterHistory.NONE)
+                    ? known.with(AutopilotFile.read(engine.disk(), dir).members().stream()
+                            .filter(Member::started)
+                            .toList())
+                    : stored;
+        } catch (IOException failed) {
+            LOG.warning("cannot read the former members (" + IoErrors.of(failed) + ")");
+        }
+        this.history = known.with(ClusterHistory.ofFlags(engine.config()));
+    }
+
+    ClusterHistory history() {
+        return history;
+    }
+
+    void tick(long now) {
+        // A member without a name is recorded once it has connected, so that no other process takes its ID.
+        var members = engine.membership().members().stream()
+                .filter(member -> member.started()
+                        || engine.link().activeSince(member.id()).isPresent())
+                .toList();
+        if (!members.equals(recorded)) {
+            recorded = members;
+            var merged = history.with(members);
+            history = merged.without(known -> known.getName().isEmpty()
+                    && (engine.membership().isRemoved(known.getID())
+                            || members.stream().anyMatch(member -> member.id() == known.getID() && member.started())));
+        }
+        if (!writing && now - nextWriteNanos >= 0 && !history.equals(stored)) {
+            write(history);
+        }
+    }
+
+    private void write(ClusterHistory next) {
+        writing = true;
+        var _ = CompletableFutures.<Boolean>of(callback -> files.later(callback, () -> {
+                    try {
+                        next.write(engine.disk(), engine.config().memberDir());
+                        stored = next;
+                    } catch (IOException failed) {
+                        LOG.warning("cannot store the former members (" + IoErrors.of(failed) + ")");
+                        nextWriteNanos = engine.time().nanos() + RETRY_NANOS;
+                    }
+                    callback.done(true);
+                }))
+                .whenComplete((_, _) -> writing = false);
+    }
+}

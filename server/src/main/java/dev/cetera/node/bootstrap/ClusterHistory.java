@@ -1,0 +1,175 @@
+package dev.cetera.node.bootstrap;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.cetera.api.ceterapb.KnownMember;
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.disk.Disk;
+import dev.cetera.node.spi.MemberConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// What identifies a cluster to a member that has only flags: the names and peer URLs of its present and former
+/// members, and its tokens. The replicated state has neither, so each member keeps them in `member/autopilot-history`,
+/// and a new member copies them from the others. Immutable.
+///
+/// @param members oldest first, one for each pair of name and URL
+/// @param tokenHashes the hashes of `--initial-cluster-token`; empty if the token is unknown
+public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) {
+    public static final ClusterHistory NONE = new ClusterHistory(List.of(), List.of());
+
+    private static final String NAME = "autopilot-history";
+    private static final String DEFAULT_TOKEN = "etcd-cluster";
+    private static final int MAX_MEMBERS = 64;
+
+    /// How many of the oldest entries are never dropped. They include the initial members.
+    private static final int KEPT_OLDEST = 16;
+
+    public ClusterHistory {
+        members = List.copyOf(members);
+        tokenHashes = tokenHashes.stream().distinct().limit(MAX_MEMBERS).toList();
+    }
+
+    public static long tokenHash(String token) {
+        return MemberId.founding(List.of(), token);
+    }
+
+    /// Returns the hash of a member's token, or nothing for the default: a member that joins need not be given a token.
+    public static List<Long> explicitToken(MemberConfig config) {
+        return config.clusterToken().equals(DEFAULT_TOKEN) ? List.of() : List.of(tokenHash(config.clusterToken()));
+    }
+
+    public static ClusterHistory of(MemberReport report) {
+        return NONE.with(new ClusterHistory(report.getHistoryList(), report.getTokenHashesList()));
+    }
+
+    /// Returns the members of an `--initial-cluster`, or none if it is malformed.
+    public static ClusterHistory ofInitialCluster(String flag) {
+        try {
+            var initial = InitialCluster.parse(flag);
+            return NONE.with(initial.names().stream()
+                    .map(name -> Member.of(0, initial.urls(name), name))
+                    .toList());
+        } catch (BadClusterException _) {
+            return NONE;
+        }
+    }
+
+    /// Returns what the flags of a running member say about the others.
+    public static ClusterHistory ofFlags(MemberConfig config) {
+        var joinUrls = config.settings().get(MemberSetting.JOIN).stream()
+                .map(Object::toString)
+                .toList();
+        return ofInitialCluster(config.initialCluster())
+                .without(known -> known.getName().equals(config.name()))
+                .with(List.of(Member.of(0, joinUrls, "")))
+                .with(new ClusterHistory(List.of(), explicitToken(config)));
+    }
+
+    public ClusterHistory with(List<Member> added) {
+        var entries = added.stream()
+                .flatMap(member -> member.peerUrls().stream().map(url -> entry(member.id(), member.name(), url)))
+                .toList();
+        return with(new ClusterHistory(entries, List.of()));
+    }
+
+    /// Returns the union. Of two IDs for one name and URL, it keeps that of `newer`.
+    public ClusterHistory with(ClusterHistory newer) {
+        var merged = new ArrayList<>(members);
+        for (var added : newer.members) {
+            int index = indexOf(merged, added.getName(), added.getPeerURL());
+            if (index < 0) {
+                merged.add(added);
+            } else if (added.getID() != 0) {
+                merged.set(index, added);
+            }
+            if (merged.size() > MAX_MEMBERS) {
+                merged.remove(KEPT_OLDEST);
+            }
+        }
+        return new ClusterHistory(
+                merged,
+                Stream.concat(tokenHashes.stream(), newer.tokenHashes.stream()).toList());
+    }
+
+    public ClusterHistory without(Predicate<KnownMember> condition) {
+        return new ClusterHistory(members.stream().filter(condition.negate()).toList(), tokenHashes);
+    }
+
+    /// Returns whether a member of this name has had one of these URLs.
+    public boolean knows(String name, List<String> urls) {
+        return urls.stream().anyMatch(url -> indexOf(members, name, url) >= 0);
+    }
+
+    /// Returns whether the two have a member with the same name and URL.
+    public boolean overlaps(ClusterHistory other) {
+        return other.members.stream().anyMatch(known -> knows(known.getName(), List.of(known.getPeerURL())));
+    }
+
+    /// Returns whether the cluster's token is known, and is none of these. An empty list contradicts nothing.
+    public boolean contradicts(List<Long> tokens) {
+        return !tokens.isEmpty() && !tokenHashes.isEmpty() && tokens.stream().noneMatch(tokenHashes::contains);
+    }
+
+    private static int indexOf(List<KnownMember> members, String name, String url) {
+        for (int i = 0; i < members.size(); i++) {
+            if (members.get(i).getName().equals(name)
+                    && members.get(i).getPeerURL().equals(url)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    private static KnownMember entry(long id, String name, String url) {
+        return KnownMember.newBuilder().setID(id).setName(name).setPeerURL(url).build();
+    }
+
+    // File
+
+    public static ClusterHistory read(Disk disk, Path memberDir) throws IOException {
+        return new JsonFile(disk, memberDir, NAME).read(ClusterHistory::decode, NONE);
+    }
+
+    private static ClusterHistory decode(JsonObject json) {
+        var members = new ArrayList<KnownMember>();
+        for (var element : json.getAsJsonArray("members")) {
+            var member = element.getAsJsonObject();
+            members.add(entry(
+                    Long.parseUnsignedLong(member.get("id").getAsString(), 16),
+                    member.get("name").getAsString(),
+                    member.get("peerURL").getAsString()));
+        }
+        return new ClusterHistory(
+                members,
+                json.getAsJsonArray("tokenHashes").asList().stream()
+                        .map(hash -> Long.parseUnsignedLong(hash.getAsString(), 16))
+                        .toList());
+    }
+
+    public void write(Disk disk, Path memberDir) throws IOException {
+        var list = new JsonArray();
+        for (var known : members) {
+            var member = new JsonObject();
+            member.addProperty("id", MemberId.text(known.getID()));
+            member.addProperty("name", known.getName());
+            member.addProperty("peerURL", known.getPeerURL());
+            list.add(member);
+        }
+        var hashes = new JsonArray();
+        tokenHashes.forEach(hash -> hashes.add(Long.toHexString(hash)));
+        var json = new JsonObject();
+        json.add("members", list);
+        json.add("tokenHashes", hashes);
+        new JsonFile(disk, memberDir, NAME).write(json);
+    }
+}

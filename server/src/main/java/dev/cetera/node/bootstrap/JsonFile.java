@@ -1,0 +1,54 @@
+package dev.cetera.node.bootstrap;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.logs.Log;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/// A small JSON file of autopilot in the member directory. Immutable.
+record JsonFile(Disk disk, Path memberDir, String name) {
+    private static final int MAX_BYTES = 1 << 20;
+    private static final Log LOG = Log.of("autopilot");
+
+    /// Converts the contents, and throws if they are malformed.
+    @FunctionalInterface
+    interface Decoder<T> {
+        T decode(JsonObject json) throws IOException;
+    }
+
+    /// Returns the decoded contents, or `absent` if the file is missing or malformed.
+    <T> T read(Decoder<T> decoder, T absent) throws IOException {
+        var path = memberDir.resolve(name);
+        if (!disk.exists(path)) {
+            return absent;
+        }
+        var content = ByteBuffer.allocate((int) Math.min(disk.size(path), MAX_BYTES));
+        try (var in = disk.open(path, OpenMode.READ)) {
+            var _ = in.read(content, 0);
+        }
+        try {
+            return decoder.decode(JsonParser.parseString(new String(content.array(), StandardCharsets.UTF_8))
+                    .getAsJsonObject());
+        } catch (IOException | RuntimeException malformed) {
+            LOG.warning("ignoring the malformed file " + path + " (" + malformed + ")");
+            return absent;
+        }
+    }
+
+    /// Replaces the file atomically and durably.
+    void write(JsonObject json) throws IOException {
+        var temporary = memberDir.resolve(name + ".tmp");
+        try (var out = disk.open(temporary, OpenMode.CREATE)) {
+            out.truncate(0);
+            out.write(ByteBuffer.wrap((json + "\n").getBytes(StandardCharsets.UTF_8)), 0);
+            out.sync();
+        }
+        disk.rename(temporary, memberDir.resolve(name));
+        disk.syncDirectory(memberDir);
+    }
+}
