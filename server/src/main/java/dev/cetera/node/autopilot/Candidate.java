@@ -9,13 +9,14 @@ import java.util.List;
 ///
 /// @param confirmed whether it has just responded with this ID at its first peer URL
 /// @param patient whether it has waited long enough for a restarting member of the same name to reappear
-record Candidate(long id, String name, List<String> peerUrls, boolean confirmed, boolean patient) {
+/// @param identified whether its request or its flags name this cluster. Earlier builds ask any cluster that dials them
+record Candidate(long id, String name, List<String> peerUrls, boolean confirmed, boolean patient, boolean identified) {
     Candidate {
         peerUrls = List.copyOf(peerUrls);
     }
 
-    Candidate withConfirmed(boolean responded) {
-        return new Candidate(id, name, peerUrls, responded, patient);
+    Candidate withResponse(boolean namesThisCluster) {
+        return new Candidate(id, name, peerUrls, true, patient, identified || namesThisCluster);
     }
 
     /// Returns whether it has the name or a peer URL of a member.

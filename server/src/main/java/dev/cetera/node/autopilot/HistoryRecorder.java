@@ -32,10 +32,10 @@ final class HistoryRecorder {
         this.files = files;
         this.nextWriteNanos = engine.time().nanos();
         var dir = engine.config().memberDir();
-        var known = ClusterHistory.NONE;
+        var known = new ClusterHistory(engine.clusterId(), List.of(), List.of());
         try {
             stored = ClusterHistory.read(engine.disk(), dir);
-            known = stored.equals(ClusterHistory.NONE)
+            known = stored.clusterId() != engine.clusterId()
                     ? known.with(AutopilotFile.read(engine.disk(), dir).members().stream()
                             .filter(Member::started)
                             .toList())

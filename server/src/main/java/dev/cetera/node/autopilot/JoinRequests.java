@@ -26,7 +26,7 @@ final class JoinRequests {
     /// See [Candidate#patient].
     private static final int PATIENCE_ELECTIONS = 10;
 
-    private record Pending(String name, List<String> peerUrls, long firstNanos, long lastNanos) {}
+    private record Pending(String name, List<String> peerUrls, boolean identified, long firstNanos, long lastNanos) {}
 
     private final Engine engine;
     private final BlockingExecutor passwords;
@@ -46,6 +46,11 @@ final class JoinRequests {
     void add(JoinRequest request, boolean certified, Callback<String> callback) {
         if (request.getID() == 0 || request.getSerializedSize() > MAX_REQUEST_BYTES) {
             callback.done("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes");
+            return;
+        }
+        if (request.getClusterID() != 0 && request.getClusterID() != engine.clusterId()) {
+            // Not a permanent refusal: the address has changed hands since the caller's query.
+            callback.refused(Refusal.NOT_CAPABLE);
             return;
         }
         List<String> urls;
@@ -102,7 +107,12 @@ final class JoinRequests {
                 && earlier.peerUrls().equals(urls);
         pending.put(
                 request.getID(),
-                new Pending(request.getName(), urls, earlier != null && same ? earlier.firstNanos() : now, now));
+                new Pending(
+                        request.getName(),
+                        urls,
+                        request.getClusterID() != 0,
+                        earlier != null && same ? earlier.firstNanos() : now,
+                        now));
         return true;
     }
 
@@ -119,7 +129,8 @@ final class JoinRequests {
                 request.name(),
                 request.peerUrls(),
                 false,
-                now - request.firstNanos() >= PATIENCE_ELECTIONS * election)));
+                now - request.firstNanos() >= PATIENCE_ELECTIONS * election,
+                request.identified())));
         return candidates;
     }
 }

@@ -21,7 +21,7 @@ public final class Observer {
 
     /// Creates the observer of a member without `--autopilot`.
     public Observer(Engine engine) {
-        this(engine, () -> "", () -> new ClusterHistory(List.of(), ClusterHistory.explicitToken(engine.config())));
+        this(engine, () -> "", () -> new ClusterHistory(0, List.of(), ClusterHistory.explicitToken(engine.config())));
     }
 
     /// Creates an observer.
@@ -102,8 +102,15 @@ public final class Observer {
     private CompletableFuture<Candidate> confirm(Candidate candidate) {
         return engine.peers()
                 .report(candidate.peerUrls().getFirst())
-                .handle((report, failed) ->
-                        candidate.withConfirmed(failed == null && report.getID() == candidate.id()));
+                .handle((report, failed) -> failed == null && report.getID() == candidate.id()
+                        ? candidate.withResponse(namesThisCluster(report))
+                        : candidate);
+    }
+
+    /// Returns false if a waiting member would bootstrap a cluster of members that this one has never had.
+    private boolean namesThisCluster(MemberReport report) {
+        return report.getInitialCluster().isEmpty()
+                || history.get().overlaps(ClusterHistory.ofInitialCluster(report.getInitialCluster()));
     }
 
     private long learnerLimit() {

@@ -106,6 +106,14 @@ final class Planner {
         if (cluster.removed().contains(candidate.id())) {
             return "member " + MemberId.text(candidate.id()) + " was removed before it started";
         }
+        if (candidate.confirmed()
+                && !candidate.identified()
+                && former.stream()
+                        .anyMatch(member -> member.member().started()
+                                && !member.member().name().equals(candidate.name()))) {
+            return "its --initial-cluster describes another cluster, but member " + former.getFirst()
+                    + " of this one has its peer URL; remove that member, or use another peer URL";
+        }
         return former.stream()
                 .filter(member -> member.report() != null)
                 .findFirst()

@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 /// members, and its tokens. The replicated state has neither, so each member keeps them in `member/autopilot-history`,
 /// and a new member copies them from the others. Immutable.
 ///
+/// @param clusterId 0 if it is unknown
 /// @param members oldest first, one for each pair of name and URL
 /// @param tokenHashes the hashes of `--initial-cluster-token`; empty if the token is unknown
-public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) {
-    public static final ClusterHistory NONE = new ClusterHistory(List.of(), List.of());
+public record ClusterHistory(long clusterId, List<KnownMember> members, List<Long> tokenHashes) {
+    public static final ClusterHistory NONE = new ClusterHistory(0, List.of(), List.of());
 
     private static final String NAME = "autopilot-history";
     private static final String DEFAULT_TOKEN = "etcd-cluster";
@@ -49,7 +50,8 @@ public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) 
     }
 
     public static ClusterHistory of(MemberReport report) {
-        return NONE.with(new ClusterHistory(report.getHistoryList(), report.getTokenHashesList()));
+        return NONE.with(
+                new ClusterHistory(report.getClusterID(), report.getHistoryList(), report.getTokenHashesList()));
     }
 
     /// Returns the members of an `--initial-cluster`, or none if it is malformed.
@@ -72,14 +74,14 @@ public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) 
         return ofInitialCluster(config.initialCluster())
                 .without(known -> known.getName().equals(config.name()))
                 .with(List.of(Member.of(0, joinUrls, "")))
-                .with(new ClusterHistory(List.of(), explicitToken(config)));
+                .with(new ClusterHistory(0, List.of(), explicitToken(config)));
     }
 
     public ClusterHistory with(List<Member> added) {
         var entries = added.stream()
                 .flatMap(member -> member.peerUrls().stream().map(url -> entry(member.id(), member.name(), url)))
                 .toList();
-        return with(new ClusterHistory(entries, List.of()));
+        return with(new ClusterHistory(0, entries, List.of()));
     }
 
     /// Returns the union. Of two IDs for one name and URL, it keeps that of `newer`.
@@ -97,12 +99,14 @@ public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) 
             }
         }
         return new ClusterHistory(
+                newer.clusterId != 0 ? newer.clusterId : clusterId,
                 merged,
                 Stream.concat(tokenHashes.stream(), newer.tokenHashes.stream()).toList());
     }
 
     public ClusterHistory without(Predicate<KnownMember> condition) {
-        return new ClusterHistory(members.stream().filter(condition.negate()).toList(), tokenHashes);
+        return new ClusterHistory(
+                clusterId, members.stream().filter(condition.negate()).toList(), tokenHashes);
     }
 
     /// Returns whether a member of this name has had one of these URLs.
@@ -118,6 +122,10 @@ public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) 
     /// Returns whether the cluster's token is known, and is none of these. An empty list contradicts nothing.
     public boolean contradicts(List<Long> tokens) {
         return !tokens.isEmpty() && !tokenHashes.isEmpty() && tokens.stream().noneMatch(tokenHashes::contains);
+    }
+
+    public boolean excludesDefaultToken() {
+        return contradicts(List.of(tokenHash(DEFAULT_TOKEN)));
     }
 
     private static int indexOf(List<KnownMember> members, String name, String url) {
@@ -150,6 +158,7 @@ public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) 
                     member.get("peerURL").getAsString()));
         }
         return new ClusterHistory(
+                Long.parseUnsignedLong(json.get("clusterID").getAsString(), 16),
                 members,
                 json.getAsJsonArray("tokenHashes").asList().stream()
                         .map(hash -> Long.parseUnsignedLong(hash.getAsString(), 16))
@@ -168,6 +177,7 @@ public record ClusterHistory(List<KnownMember> members, List<Long> tokenHashes) 
         var hashes = new JsonArray();
         tokenHashes.forEach(hash -> hashes.add(Long.toHexString(hash)));
         var json = new JsonObject();
+        json.addProperty("clusterID", MemberId.text(clusterId));
         json.add("members", list);
         json.add("tokenHashes", hashes);
         new JsonFile(disk, memberDir, NAME).write(json);

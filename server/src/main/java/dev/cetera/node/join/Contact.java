@@ -28,11 +28,21 @@ record Contact(
                 .thenCompose(report -> report.getState() == MemberReport.State.RUNNING
                         ? client.members(url)
                                 .thenCompose(view -> client.versions(Member.of(0, List.of(url), ""))
-                                        .thenApply(
-                                                versions -> new Contact(url, report, new Cluster(view, versions), "")))
+                                        .thenApply(versions -> running(url, report, new Cluster(view, versions))))
                         : CompletableFuture.completedFuture(new Contact(url, report, null, "")))
-                .exceptionally(failed -> new Contact(
-                        url, null, null, String.valueOf(PeerException.of(failed).getMessage())));
+                .exceptionally(failed -> failed(
+                        url, Log.shown(String.valueOf(PeerException.of(failed).getMessage()))));
+    }
+
+    private static Contact running(String url, MemberReport report, Cluster cluster) {
+        return report.getClusterID() == 0
+                        || report.getClusterID() == cluster.view().clusterId()
+                ? new Contact(url, report, cluster, "")
+                : failed(url, Log.shown(url) + " leads to more than one cluster");
+    }
+
+    static Contact failed(String url, String why) {
+        return new Contact(url, null, null, why);
     }
 
     /// Returns what the running ones of these contacts know of their cluster, including its present members.
@@ -49,6 +59,14 @@ record Contact(
 
     boolean is(MemberReport.State state) {
         return report != null && report.getState() == state;
+    }
+
+    boolean hasLeader() {
+        return report != null && report.getLeader() != 0;
+    }
+
+    boolean isLeader() {
+        return report != null && report.getLeader() != 0 && report.getLeader() == report.getID();
     }
 
     boolean hasAutopilot() {
@@ -71,7 +89,7 @@ record Contact(
     @Override
     public String toString() {
         return report == null
-                ? Log.shown(failure)
+                ? failure
                 : Log.shown(url) + " is " + report.getState().name().toLowerCase(Locale.ROOT);
     }
 }

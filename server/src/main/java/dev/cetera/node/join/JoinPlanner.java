@@ -12,7 +12,10 @@ import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,15 +23,15 @@ import org.jspecify.annotations.Nullable;
 /// Decides what a member without usable data does next, from the responses of its contacts and nothing else. Immutable.
 ///
 /// @param self this member's own report
-/// @param peerUrls its advertised peer URLs
-/// @param initial the initial members, or null if it must not bootstrap a cluster
-/// @param contacts the responses of all URLs from its flags and of `self`'s known peer URLs, except its own
+/// @param contacts the responses of all URLs from its flags and of `self`'s known peer URLs, except its own. Those of
+///     other clusters are failures
+/// @param foreignUrls the URLs that belong to other clusters
 /// @param listened whether running members have had time to dial this one
 record JoinPlanner(
         MemberReport self,
-        List<String> peerUrls,
-        @Nullable InitialCluster initial,
+        ClusterIdentity identity,
         List<Contact> contacts,
+        Set<String> foreignUrls,
         boolean listened) {
     /// The next step.
     sealed interface Decision {}
@@ -42,7 +45,8 @@ record JoinPlanner(
     /// Send the join request to these peer URLs.
     ///
     /// @param hasLeader whether any of them knows a leader
-    record Request(List<String> urls, List<Member> members, Version release, boolean hasLeader) implements Decision {}
+    record Request(List<String> urls, PeerClient.ClusterView cluster, Version release, boolean hasLeader)
+            implements Decision {}
 
     /// Try again later. The reason begins with "waiting".
     record Wait(String reason) implements Decision {}
@@ -54,21 +58,21 @@ record JoinPlanner(
     record Alone() implements Decision {}
 
     JoinPlanner {
-        peerUrls = List.copyOf(peerUrls);
+        foreignUrls = Set.copyOf(foreignUrls);
         contacts = List.copyOf(contacts);
     }
 
     Decision decide() {
         var running = where(contact -> contact.cluster() != null);
         if (!running.isEmpty()) {
-            return join(running);
+            return join(preferConfigured(running));
         }
         if (self.getState() == MemberReport.State.DAMAGED && contacts.isEmpty() && listened) {
             return new Alone();
         }
-        return initial == null || self.getState() != MemberReport.State.EMPTY
+        return !identity.mayBootstrap() || self.getState() != MemberReport.State.EMPTY
                 ? new Wait("waiting for a running member to respond: " + contacts)
-                : bootstrap(initial);
+                : bootstrap(identity.initial());
     }
 
     /// Returns what the running contacts know of their cluster.
@@ -81,6 +85,21 @@ record JoinPlanner(
     }
 
     // Running cluster
+
+    /// Returns the contacts that the flags lead to, if these have a leader. A copy of a member that was started with
+    /// `--force-new-cluster` has the same cluster ID, and also announces itself.
+    private List<Contact> preferConfigured(List<Contact> running) {
+        var urls = new HashSet<>(identity.flagUrls());
+        List<Contact> reached;
+        do {
+            reached = running.stream()
+                    .filter(contact -> urls.contains(contact.url()))
+                    .toList();
+        } while (urls.addAll(reached.stream()
+                .flatMap(contact -> contact.knownPeerUrls().stream())
+                .toList()));
+        return reached.stream().anyMatch(Contact::hasLeader) ? reached : running;
+    }
 
     private Decision join(List<Contact> running) {
         var clusters = running.stream()
@@ -101,31 +120,37 @@ record JoinPlanner(
             }
         }
         if (clusters.stream()
-                        .map(cluster -> cluster.view().clusterId())
-                        .distinct()
-                        .count()
-                > 1) {
+                                .map(cluster -> cluster.view().clusterId())
+                                .distinct()
+                                .count()
+                        > 1
+                || running.stream()
+                                .filter(Contact::isLeader)
+                                .map(contact ->
+                                        Objects.requireNonNull(contact.report()).getID())
+                                .distinct()
+                                .count()
+                        > 1) {
             return new Wait("waiting until only one cluster responds: " + running);
         }
-        var namesakes = where(contact -> contact.cluster() != null
-                && contact.report() != null
-                && !self.getName().isEmpty()
-                && contact.report().getName().equals(self.getName()));
+        var namesakes = running.stream()
+                .filter(contact -> contact.report() != null
+                        && !self.getName().isEmpty()
+                        && contact.report().getName().equals(self.getName()))
+                .toList();
         if (!namesakes.isEmpty()) {
             return new Refuse("a member named " + Log.shown(self.getName()) + " is running at "
                     + Log.shown(namesakes.getFirst().url()) + "; stop it, or use another --name");
         }
-        var admitting = where(contact -> contact.cluster() != null && contact.hasAutopilot());
+        var admitting = running.stream().filter(Contact::hasAutopilot).toList();
         if (admitting.isEmpty()) {
             return startAsAdded(clusters.getFirst().view(), release);
         }
         return new Request(
                 admitting.stream().map(Contact::url).toList(),
-                admitting.getFirst().members(),
+                clusters.getFirst().view(),
                 release,
-                admitting.stream()
-                        .anyMatch(contact ->
-                                contact.report() != null && contact.report().getLeader() != 0));
+                admitting.stream().anyMatch(Contact::hasLeader));
     }
 
     /// Returns the cluster version or, while that is undecided, the lowest release of the members.
@@ -148,7 +173,7 @@ record JoinPlanner(
     /// other member has responded, so none of them runs autopilot or knows that this ID has run before.
     private Decision startAsAdded(PeerClient.ClusterView view, Version release) {
         var added = view.members().stream()
-                .filter(member -> !Collections.disjoint(member.peerUrls(), peerUrls))
+                .filter(member -> !Collections.disjoint(member.peerUrls(), identity.peerUrls()))
                 .findFirst();
         if (added.isPresent()) {
             long id = added.get().id();
@@ -189,12 +214,13 @@ record JoinPlanner(
         var known = Stream.concat(
                         self.getKnownPeerURLsList().stream(),
                         contacts.stream().flatMap(contact -> contact.knownPeerUrls().stream()))
-                .filter(url -> !peerUrls.contains(url))
+                .filter(url -> !identity.peerUrls().contains(url) && !foreignUrls.contains(url))
                 .toList();
         for (var url : known) {
             if (where(contact -> contact.url().equals(url) && contact.is(MemberReport.State.EMPTY))
                     .isEmpty()) {
-                return new Wait("waiting for " + Log.shown(url) + ", which belonged to a running cluster, to respond");
+                return new Wait("waiting for " + Log.shown(url) + ", which may belong to this member's cluster: "
+                        + where(contact -> contact.url().equals(url)));
             }
         }
         if (!where(contact -> contact.is(MemberReport.State.DAMAGED)).isEmpty()) {

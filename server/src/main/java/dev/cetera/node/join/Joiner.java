@@ -3,11 +3,9 @@ package dev.cetera.node.join;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
 import dev.cetera.api.ceterapb.MemberReport;
-import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
-import dev.cetera.cluster.PeerUrls;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.CorruptionException;
@@ -31,11 +29,8 @@ import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +43,6 @@ public final class Joiner {
     /// See [JoinPlanner#listened]. In election timeouts.
     private static final int LISTEN_ELECTIONS = 2;
 
-    private static final int MAX_KNOWN_URLS = 64;
     private static final Log LOG = Log.of("autopilot");
 
     /// What a joiner gets from its owner.
@@ -61,10 +55,9 @@ public final class Joiner {
     private final MemberConfig config;
     private final Environment environment;
     private final NewDirectory directory;
-    private final InitialCluster configured;
-    private final boolean mayBootstrap;
+    private final ClusterIdentity identity;
     private final long id;
-    private final Set<String> knownUrls = new ConcurrentSkipListSet<>();
+    private final KnownUrls knownUrls = new KnownUrls();
 
     /// When the first attempt began. The owner serves the peer URLs from then on.
     private volatile @Nullable Long startNanos;
@@ -74,24 +67,20 @@ public final class Joiner {
     private volatile String loggedStatus = "";
 
     private Joiner(MemberConfig config, Environment environment, AutopilotFile stored, String damage)
-            throws StartException {
+            throws IOException {
         this.disk = environment.disk();
         this.config = config;
         this.environment = environment;
         this.directory = new NewDirectory(disk, config, environment.walOptions());
-        try {
-            this.configured = InitialCluster.parse(config.initialCluster());
-            boolean named = configured.names().contains(config.name());
-            if (named) {
-                configured.check(config.name());
-            }
-            this.mayBootstrap = named && config.clustering().beginning() == Clustering.Beginning.FOUND;
-        } catch (BadClusterException bad) {
-            throw new StartException(String.valueOf(bad.getMessage()), bad);
-        }
         this.stored = stored;
         this.damage = damage;
         this.id = stored.joinId() != 0 ? stored.joinId() : environment.random().nextLong() | 1;
+        this.identity = ClusterIdentity.of(
+                config,
+                id,
+                damage.isEmpty()
+                        ? 0
+                        : ClusterHistory.read(disk, config.memberDir()).clusterId());
         learn(stored.knownPeerUrls());
     }
 
@@ -159,24 +148,16 @@ public final class Joiner {
                 .setID(id)
                 .setName(config.name())
                 .setAutopilot(true)
-                .setInitialCluster(mayBootstrap ? configured.toString() : "")
-                .addAllKnownPeerURLs(knownUrls)
-                .addAllTokenHashes(ClusterHistory.explicitToken(config))
+                .setInitialCluster(identity.mayBootstrap() ? identity.initial().toString() : "")
+                .addAllKnownPeerURLs(knownUrls.own())
+                .addAllTokenHashes(identity.token())
                 .setActivity(loggedStatus)
                 .build();
     }
 
     /// Records the peer URLs of members of a running cluster, such as those that dial this one. Ignores invalid ones.
     public void learn(List<String> peerUrls) {
-        for (var url : peerUrls) {
-            try {
-                if (knownUrls.size() < MAX_KNOWN_URLS) {
-                    knownUrls.addAll(PeerUrls.parse(List.of(url)));
-                }
-            } catch (BadClusterException bad) {
-                LOG.debug("ignoring a peer URL: " + Log.shown(String.valueOf(bad.getMessage())));
-            }
-        }
+        knownUrls.learn(peerUrls);
     }
 
     /// Queries the contacts once, and takes the next step.
@@ -189,8 +170,9 @@ public final class Joiner {
         startNanos = start;
         // Evaluated first, so that the queries cover every member that dialed this one during that time.
         boolean listened = now - start >= LISTEN_ELECTIONS * config.electionNanos();
-        var queries =
-                contactUrls().stream().map(url -> Contact.query(client, url)).toList();
+        var queries = knownUrls.toQuery(identity).stream()
+                .map(url -> Contact.query(client, url))
+                .toList();
         return CompletableFutures.all(queries)
                 .thenComposeAsync(
                         contacts -> {
@@ -203,26 +185,15 @@ public final class Joiner {
                         blocking);
     }
 
-    private Set<String> contactUrls() {
-        var urls = new TreeSet<>(knownUrls);
-        configured.names().stream()
-                .filter(name -> !name.equals(config.name()))
-                .forEach(name -> urls.addAll(configured.urls(name)));
-        config.settings().get(MemberSetting.JOIN).forEach(url -> urls.add(url.toString()));
-        config.peerUrls().forEach(urls::remove);
-        return urls;
-    }
-
     private CompletableFuture<Boolean> act(
             List<Contact> responses, boolean listened, PeerClient client, Executor blocking) throws IOException {
         // A name in --join may resolve to this member itself.
-        var contacts = responses.stream()
+        var others = responses.stream()
                 .filter(contact -> contact.report() == null || contact.report().getID() != id)
                 .toList();
-        contacts.forEach(contact -> learn(contact.knownPeerUrls()));
+        var contacts = knownUrls.accept(others, identity);
         store(List.of(), false);
-        var planner =
-                new JoinPlanner(report(), config.peerUrls(), mayBootstrap ? configured : null, contacts, listened);
+        var planner = new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listened);
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
             case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
@@ -244,11 +215,12 @@ public final class Joiner {
 
     private CompletableFuture<Boolean> request(JoinPlanner.Request plan, PeerClient client, Executor blocking)
             throws IOException {
-        directory.checkLearners(plan.members(), plan.release());
+        directory.checkLearners(plan.cluster().members(), plan.release());
         store(List.of(), plan.hasLeader());
         var request = JoinRequest.newBuilder()
                 // A damaged member that has not stored its ID must not be admitted, and only learns why it waits.
                 .setID(stored.joinId())
+                .setClusterID(plan.cluster().clusterId())
                 .setName(config.name())
                 .addAllPeerURLs(config.peerUrls())
                 .setUser(config.settings().get(MemberSetting.JOIN_USER))
@@ -280,7 +252,7 @@ public final class Joiner {
     private IOException refuse(String reason) {
         var refusal = new StartException("cannot join the cluster: " + reason.replaceAll("\\p{Cntrl}", "."));
         try {
-            new AutopilotFile(0, stored.damage(), List.copyOf(knownUrls), List.of()).write(disk, config.memberDir());
+            new AutopilotFile(0, stored.damage(), knownUrls.own(), List.of()).write(disk, config.memberDir());
         } catch (IOException failed) {
             refusal.addSuppressed(failed);
         }
@@ -292,7 +264,7 @@ public final class Joiner {
                 environment.metrics(),
                 "bootstrapping cluster " + MemberId.text(cluster.clusterId())
                         + ", because all initial members are empty");
-        new ClusterHistory(List.of(), List.of(ClusterHistory.tokenHash(config.clusterToken())))
+        new ClusterHistory(cluster.clusterId(), List.of(), List.of(ClusterHistory.tokenHash(config.clusterToken())))
                 .with(cluster.members())
                 .write(disk, config.memberDir());
         directory.bootstrap(id, cluster);
@@ -313,7 +285,8 @@ public final class Joiner {
             directory.prepare();
         }
         store(members, false);
-        history.write(disk, config.memberDir());
+        history.with(new ClusterHistory(plan.cluster().clusterId(), List.of(), List.of()))
+                .write(disk, config.memberDir());
         AutopilotAction.JOIN.record(
                 environment.metrics(),
                 "starting as member " + MemberId.text(plan.id()) + ", which cluster "
@@ -324,14 +297,14 @@ public final class Joiner {
 
     /// Deletes the ID from the file, so that it cannot be used again if only the WAL is lost.
     private void finish(List<Member> members) throws IOException {
-        new AutopilotFile(0, "", List.copyOf(knownUrls), members).write(disk, config.memberDir());
+        new AutopilotFile(0, "", knownUrls.own(), members).write(disk, config.memberDir());
     }
 
     /// Stores what must survive a crash. Damage is stored only once a cluster may remove the old member: until then,
     /// the next start tries the directory again, which may be what the quorum needs.
     private void store(List<Member> members, boolean mayBeRemoved) throws IOException {
         boolean committed = damage.isEmpty() || mayBeRemoved || stored.joinId() != 0;
-        var next = new AutopilotFile(committed ? id : 0, committed ? damage : "", List.copyOf(knownUrls), members);
+        var next = new AutopilotFile(committed ? id : 0, committed ? damage : "", knownUrls.own(), members);
         if (!next.equals(stored)) {
             next.write(disk, config.memberDir());
             stored = next;

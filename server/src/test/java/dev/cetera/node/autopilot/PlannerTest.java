@@ -47,7 +47,7 @@ class PlannerTest {
     }
 
     private void request(long id, String name, long host, boolean patient) {
-        candidates.add(new Candidate(id, name, List.of(url(host)), true, patient));
+        candidates.add(new Candidate(id, name, List.of(url(host)), true, patient, true));
     }
 
     private Observation observation() {
@@ -95,8 +95,17 @@ class PlannerTest {
     }
 
     @Test
+    void aCandidateThatDescribesAnotherClusterReplacesNoMember() {
+        members.set(2, down(3));
+        candidates.add(new Candidate(30, "test", List.of(url(3)), true, true, false));
+
+        assertThat(plan().step()).isNull();
+        assertThat(plan().responses().values()).singleElement().matches(JoinResponse::getRefused);
+    }
+
+    @Test
     void aCandidateMustRespondAtItsUrl() {
-        candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true));
+        candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true, true));
 
         assertThat(plan().step()).isNull();
         assertThat(plan().waits()).singleElement().asString().contains("to respond at that peer URL");

@@ -8,6 +8,7 @@ import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class JoinPlannerTest {
@@ -48,13 +49,21 @@ class JoinPlannerTest {
 
     private static JoinPlanner.Decision decide(MemberReport.Builder self, Contact... contacts)
             throws BadClusterException {
-        return new JoinPlanner(
-                        self.build(),
-                        List.of(url(self.getName())),
-                        InitialCluster.parse(INITIAL),
-                        List.of(contacts),
-                        true)
-                .decide();
+        return decide(self, true, contacts);
+    }
+
+    private static JoinPlanner.Decision decide(MemberReport.Builder self, boolean mayBootstrap, Contact... contacts)
+            throws BadClusterException {
+        var identity = new ClusterIdentity(
+                self.getID(),
+                0,
+                self.getName(),
+                List.of(url(self.getName())),
+                InitialCluster.parse(INITIAL),
+                mayBootstrap,
+                List.of(),
+                List.of());
+        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true).decide();
     }
 
     @Test
