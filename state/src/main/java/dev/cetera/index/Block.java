@@ -218,6 +218,12 @@ final class Block {
         return BlockPointer.decode(in);
     }
 
+    /// Returns the encoding of an element after its key.
+    ByteWriter body(int i) {
+        int from = afterKey(i).skip(0);
+        return new ByteWriter().bytes(bytes, from, (i + 1 < count ? offset(i + 1) : bytes.length) - from);
+    }
+
     /// Like [#child], but returns null if the child's filter rules a key out.
     @Nullable
     BlockPointer childWith(int i, byte[] key) {

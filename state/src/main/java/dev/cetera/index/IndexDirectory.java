@@ -6,9 +6,11 @@ import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.OpenMode;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,6 +20,11 @@ import org.jspecify.annotations.Nullable;
 /// The directory of the index's files, and their cache. It is created with the first file. While a received snapshot is
 /// installed, two indexes share it. Thread-safe.
 public final class IndexDirectory {
+    /// The number that stands for the file of the [LoadState]. No run has it.
+    static final long LOAD_STATE = 0;
+
+    private static final String STATE_NAME = "rebuild";
+    private static final String NEW_STATE_NAME = "rebuild.tmp";
     private static final String SUFFIX = ".run";
     private static final Pattern NAME = Pattern.compile("[0-7][0-9a-f]{15}\\.run");
 
@@ -47,7 +54,7 @@ public final class IndexDirectory {
     }
 
     private Path file(long number) {
-        return path.resolve(HexFormat.of().toHexDigits(number) + SUFFIX);
+        return path.resolve(number == LOAD_STATE ? STATE_NAME : HexFormat.of().toHexDigits(number) + SUFFIX);
     }
 
     /// Opens a run, or returns null if its file is missing, damaged at its end, or not the one named.
@@ -72,20 +79,72 @@ public final class IndexDirectory {
         }
     }
 
-    /// Deletes all runs except the given ones. The caller must hold the lock on the backend.
-    void deleteAllBut(Collection<Run> kept) throws IOException {
-        for (var name : disk.exists(path) ? disk.list(path) : Set.<String>of()) {
-            if (NAME.matcher(name).matches()) {
-                long number = HexFormat.fromHexDigitsToLong(name, 0, name.length() - SUFFIX.length());
-                nextNumber.accumulateAndGet(number + 1, Math::max);
-                if (kept.stream().noneMatch(run -> run.number() == number)) {
-                    delete(number);
-                }
+    /// Reopens a run that [NewRun#checkpoint] has returned, and drops what was appended since. Returns null as [#open]
+    /// does.
+    @Nullable
+    NewRun reopen(Checkpoint.RunId id, long fileBytes) throws IOException {
+        if (!disk.exists(file(id.number())) || disk.size(file(id.number())) < fileBytes) {
+            return null;
+        }
+        try (var file = disk.open(file(id.number()), OpenMode.WRITE)) {
+            file.truncate(fileBytes);
+        }
+        var run = open(id, OpenMode.WRITE);
+        NewRun reopened = null;
+        try {
+            reopened = run != null && run.isAppendable() ? new NewRun(run) : null;
+            return reopened;
+        } finally {
+            if (run != null && reopened == null) {
+                run.release();
             }
         }
     }
 
+    /// Returns null if there is none, or it is damaged or of another format version.
+    @Nullable
+    LoadState readLoadState() throws IOException {
+        if (!disk.exists(file(LOAD_STATE))) {
+            return null;
+        }
+        try (var file = disk.open(file(LOAD_STATE), OpenMode.READ)) {
+            var bytes = new byte[(int) Math.min(file.size(), LoadState.MAX_BYTES)];
+            return Run.readFully(file, bytes, 0) ? LoadState.decode(bytes) : null;
+        }
+    }
+
+    /// Replaces the state atomically and durably.
+    void writeLoadState(LoadState state) throws IOException {
+        var temporary = path.resolve(NEW_STATE_NAME);
+        try (var file = disk.open(temporary, OpenMode.CREATE)) {
+            file.truncate(0);
+            file.write(ByteBuffer.wrap(state.encode()), 0);
+            file.sync();
+        }
+        disk.rename(temporary, file(LOAD_STATE));
+        disk.syncDirectory(path);
+    }
+
+    /// Deletes all files except those with the given numbers. The caller must hold the lock on the backend.
+    void deleteAllBut(Collection<Long> kept) throws IOException {
+        for (var name : disk.exists(path) ? disk.list(path) : Set.<String>of()) {
+            if (NAME.matcher(name).matches()) {
+                long number = HexFormat.fromHexDigitsToLong(name, 0, name.length() - SUFFIX.length());
+                nextNumber.accumulateAndGet(number + 1, Math::max);
+                if (!kept.contains(number)) {
+                    disk.delete(path.resolve(name));
+                }
+            }
+        }
+        if (!kept.contains(LOAD_STATE)) {
+            delete(LOAD_STATE);
+        }
+    }
+
     void delete(long number) throws IOException {
+        if (number == LOAD_STATE && disk.exists(path.resolve(NEW_STATE_NAME))) {
+            disk.delete(path.resolve(NEW_STATE_NAME));
+        }
         if (disk.exists(file(number))) {
             disk.delete(file(number));
         }
@@ -104,6 +163,11 @@ public final class IndexDirectory {
             }
         }
         return found;
+    }
+
+    /// Like [#damaged(Path,long)], for a run that cannot be opened.
+    CorruptionException damaged(long number) {
+        return damaged(file(number), -1);
     }
 
     /// Throws if any thread has found a damaged block.
@@ -129,13 +193,36 @@ public final class IndexDirectory {
     final class NewRun implements Closeable {
         private final long number;
         private final DiskFile file;
-        private final RunWriter writer;
+        private RunWriter writer;
         private boolean done;
 
         private NewRun(long number, DiskFile file) {
             this.number = number;
             this.file = file;
             this.writer = new RunWriter(file, limits.blockBytes());
+        }
+
+        private NewRun(Run existing) throws IOException {
+            this.number = existing.number();
+            this.file = existing.file();
+            this.writer = RunWriter.continuing(existing, file, limits.blockBytes());
+        }
+
+        long number() {
+            return number;
+        }
+
+        /// Returns the last entry that was added, or null.
+        RunWriter.@Nullable Position last() {
+            return writer.last();
+        }
+
+        /// Makes the entries so far durable as a complete run, to which [#add] and [IndexDirectory#reopen] append. The
+        /// result borrows the file and must not be released. There must be an entry.
+        Run checkpoint() throws IOException {
+            var run = Objects.requireNonNull(complete(true));
+            writer = RunWriter.continuing(run, file, limits.blockBytes());
+            return run;
         }
 
         void add(EntryKey key, KeyVersion version) throws IOException {
@@ -151,6 +238,12 @@ public final class IndexDirectory {
         /// @param synced false for a run that no checkpoint will name
         @Nullable
         Run finish(boolean synced) throws IOException {
+            var run = complete(synced);
+            done = run != null;
+            return run;
+        }
+
+        private @Nullable Run complete(boolean synced) throws IOException {
             var footer = writer.finish();
             if (footer == null) {
                 return null;
@@ -163,7 +256,6 @@ public final class IndexDirectory {
             if (root == null) {
                 throw damaged(file.path(), footer.root().offset());
             }
-            done = true;
             return new Run(IndexDirectory.this, number, file, footer, root);
         }
 

@@ -33,4 +33,14 @@ public record IndexLimits(
     long heapBytes() {
         return MEM_TABLES * memTableBytes + cacheBytes;
     }
+
+    /// Returns the heap in which a [BulkLoad] sorts entries.
+    long sortBytes() {
+        return 2 * MEM_TABLES * memTableBytes;
+    }
+
+    /// Returns the most runs that a [BulkLoad] reads at once: 256 by default.
+    int fanIn() {
+        return 8 * fanout;
+    }
 }

@@ -85,6 +85,11 @@ public final class IndexMaintenance {
         return runs.revision();
     }
 
+    /// Deletes the [LoadState] once a commit names the run that it describes.
+    void retireLoadState() {
+        retired.add(IndexDirectory.LOAD_STATE);
+    }
+
     /// Records what a rebuild has found; see [Checkpoint].
     public void rebuilt(long purgedRevision, long newIrregularRevision) {
         irregularRevision = newIrregularRevision;
@@ -271,9 +276,7 @@ public final class IndexMaintenance {
 
     private void annotate(UnaryOperator<RecordSums> unflushed) {
         if (backend != null) {
-            var files = runs.runs().stream()
-                    .map(run -> new Checkpoint.RunId(run.number(), run.footer().checksum()))
-                    .toList();
+            var files = runs.runs().stream().map(Run::id).toList();
             var checkpoint =
                     new Checkpoint(runs.revision(), runs.purgedRevision(), irregularRevision, obsolete, files).encode();
             uncommitted = backend.annotate(

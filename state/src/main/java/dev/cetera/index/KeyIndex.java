@@ -23,7 +23,7 @@ public final class KeyIndex {
     private static final int SMALL_DIVISOR = 16;
 
     /// Runs are verified completely at startup, newest first, up to this total size.
-    private static final long VERIFIED_BYTES = 16 << 20;
+    static final long VERIFIED_BYTES = 16 << 20;
 
     /// The memtable as it was between two revisions.
     public static final class Savepoint {
@@ -73,18 +73,27 @@ public final class KeyIndex {
         return new KeyIndex(directory, Checkpoint.EMPTY, List.of());
     }
 
-    /// Opens the files that a checkpoint names and deletes all others. The caller must hold the lock on the backend.
+    /// Returns the index that consists of the result of a [BulkLoad].
+    static KeyIndex of(IndexDirectory directory, Run run) {
+        var index = new KeyIndex(directory, new Checkpoint(run.maxRevision(), -1, -1, 0, List.of()), List.of(run));
+        index.maintenance.retireLoadState();
+        return index;
+    }
+
+    /// Opens the files that a checkpoint names and deletes all others. If that fails, it leaves the cleanup to
+    /// [BulkLoad#resume]. The caller must hold the lock on the backend.
     ///
     /// @return null if the checkpoint is unreadable, or a file is missing or damaged
     public static @Nullable KeyIndex open(IndexDirectory directory, ByteString checkpoint) throws IOException {
         var index = open(directory, checkpoint, OpenMode.WRITE, VERIFIED_BYTES);
-        try {
-            directory.deleteAllBut(index == null ? List.of() : index.runs.runs());
-        } catch (IOException e) {
-            if (index != null) {
+        if (index != null) {
+            try {
+                directory.deleteAllBut(
+                        index.runs.runs().stream().map(Run::number).toList());
+            } catch (IOException e) {
                 index.close();
+                throw e;
             }
-            throw e;
         }
         return index;
     }

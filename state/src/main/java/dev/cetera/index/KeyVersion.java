@@ -35,7 +35,7 @@ public record KeyVersion(
         return (tombstone ? 0 : 1) - (wasLive ? 1 : 0);
     }
 
-    KeyVersion withWasLive(boolean live) {
+    public KeyVersion withWasLive(boolean live) {
         return new KeyVersion(main, sub, tombstone, live, createRevision, version, lease, bytes, checksum);
     }
 

@@ -54,10 +54,15 @@ final class MergingCursor extends EntryCursor {
     private void reorder(int from) throws IOException {
         var moved = cursors[from];
         int at = from;
-        while (at + 1 < cursors.length && precedes(cursors[at + 1], moved)) {
-            cursors[at] = cursors[at + 1];
-            at++;
+        // The next cursor is tried first, because one layer often has many consecutive entries.
+        for (int last = cursors.length - 1, probe = from + 1; at < last; probe = (at + last + 1) >>> 1) {
+            if (precedes(cursors[probe], moved)) {
+                at = probe;
+            } else {
+                last = probe - 1;
+            }
         }
+        System.arraycopy(cursors, from + 1, cursors, from, at - from);
         cursors[at] = moved;
     }
 

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +61,14 @@ final class Run implements Layer {
         return number;
     }
 
+    Checkpoint.RunId id() {
+        return new Checkpoint.RunId(number, footer.checksum());
+    }
+
+    DiskFile file() {
+        return file;
+    }
+
     Footer footer() {
         return footer;
     }
@@ -80,6 +90,18 @@ final class Run implements Layer {
     /// Returns whether every block in the file has the right checksum.
     boolean isIntact() throws IOException {
         return isIntact(footer.root());
+    }
+
+    /// Returns whether the blocks of [#lastPath] have the right checksum; for a small run, whether all have.
+    boolean isAppendable() throws IOException {
+        if (fileBytes() <= KeyIndex.VERIFIED_BYTES) {
+            return isIntact();
+        }
+        var block = root;
+        while (block != null && !block.isLeaf()) {
+            block = read(file, block.child(block.count() - 1));
+        }
+        return block != null;
     }
 
     private boolean isIntact(BlockPointer pointer) throws IOException {
@@ -124,7 +146,16 @@ final class Run implements Layer {
         return original == null ? block : stored(original);
     }
 
-    private EntryKey key(Block block, int i) {
+    /// Returns the blocks from the last leaf up to the root.
+    List<Block> lastPath() throws IOException {
+        var path = new ArrayList<>(List.of(root));
+        for (var block = root; !block.isLeaf(); path.addFirst(block)) {
+            block = block(block.child(block.count() - 1), false);
+        }
+        return path;
+    }
+
+    EntryKey key(Block block, int i) {
         var head = block.key(i);
         int length = block.keyLength(i);
         var original = length == head.length ? null : block.originalFor(length);

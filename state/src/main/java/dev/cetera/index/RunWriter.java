@@ -17,15 +17,19 @@ final class RunWriter {
     private static final long SYNC_BYTES = 4 << 20;
 
     /// A position in index order.
-    private record Separator(EntryKey key, long main, int sub) {}
+    record Position(EntryKey key, long main, int sub) {}
 
     /// The open block of one level of the tree.
     private static final class Level {
         final BlockBuilder builder;
-        Separator separator = new Separator(EntryKey.EMPTY, Long.MAX_VALUE, Integer.MAX_VALUE);
+        Position separator = new Position(EntryKey.EMPTY, Long.MAX_VALUE, Integer.MAX_VALUE);
 
         Level(int kind) {
             builder = new BlockBuilder(kind);
+        }
+
+        void addChild(EntryKey key, ByteWriter element, BlockPointer child) {
+            builder.add(key, element, child.delta(), child.deltaBytes(), child.minRevision(), child.maxRevision());
         }
     }
 
@@ -42,6 +46,7 @@ final class RunWriter {
 
     /// The only long key that stays in memory.
     private EntryKey lastKey = EntryKey.EMPTY;
+    private @Nullable KeyVersion lastVersion;
     private long entries;
     private long written;
     private long synced;
@@ -49,6 +54,42 @@ final class RunWriter {
     RunWriter(DiskFile file, int blockBytes) {
         this.file = file;
         this.blockBytes = blockBytes;
+    }
+
+    /// Returns a writer that appends to the file of a run. It reopens the last block of each level, whose stored form
+    /// stays in the file unused, so the run is intact up to its footer whatever happens to the writer.
+    static RunWriter continuing(Run run, DiskFile file, int blockBytes) throws IOException {
+        var writer = new RunWriter(file, blockBytes);
+        writer.written = run.fileBytes();
+        writer.synced = writer.written;
+        var path = run.lastPath();
+        for (var branch : path.subList(1, path.size())) {
+            var level = new Level(Block.BRANCH);
+            level.separator = separator(run, branch, 0);
+            for (int i = 0; i < branch.count() - 1; i++) {
+                level.addChild(run.key(branch, i), branch.body(i), branch.child(i));
+            }
+            writer.levels.add(level);
+        }
+        var leaf = path.getFirst();
+        writer.add(run.key(leaf, 0), leaf.version(0));
+        if (path.size() > 1) {
+            writer.levels.getFirst().separator =
+                    separator(run, path.get(1), path.get(1).count() - 1);
+        }
+        for (int i = 1; i < leaf.count(); i++) {
+            writer.add(run.key(leaf, i), leaf.version(i));
+        }
+        writer.entries = run.footer().entries();
+        return writer;
+    }
+
+    private static Position separator(Run run, Block branch, int i) {
+        var body = new ByteReader(branch.body(i).array(), 0);
+        long stored = body.varint();
+        return stored == 0
+                ? new Position(run.key(branch, i), Long.MAX_VALUE, Integer.MAX_VALUE)
+                : new Position(run.key(branch, i), stored - 1, (int) body.varint());
     }
 
     /// Adds the next entry. The key must stay readable until the run is finished.
@@ -63,7 +104,7 @@ final class RunWriter {
         }
         if (leaf.builder.count() == 0) {
             leaf.separator = sameKey
-                    ? new Separator(key, version.main(), version.sub())
+                    ? new Position(key, version.main(), version.sub())
                     : shortestSeparator(key, lastKey.commonPrefix(loaded));
         }
         if (!sameKey || hashCount == 0) {
@@ -75,13 +116,20 @@ final class RunWriter {
         int delta = version.delta();
         leaf.builder.add(key, body, delta, (long) delta * key.length(), version.main(), version.main());
         lastKey = loaded;
+        lastVersion = version;
         entries++;
     }
 
+    /// Returns the position of the last entry, or null.
+    @Nullable
+    Position last() {
+        return lastVersion == null ? null : new Position(lastKey, lastVersion.main(), lastVersion.sub());
+    }
+
     /// Returns the shortest position that is above the previous key and at most `key`.
-    private static Separator shortestSeparator(EntryKey key, int commonPrefix) {
+    private static Position shortestSeparator(EntryKey key, int commonPrefix) {
         int length = Math.min(key.length(), commonPrefix + 1);
-        return new Separator(key.prefix(length), Long.MAX_VALUE, Integer.MAX_VALUE);
+        return new Position(key.prefix(length), Long.MAX_VALUE, Integer.MAX_VALUE);
     }
 
     /// Writes the open block of a level and adds it to the level above.
@@ -106,13 +154,7 @@ final class RunWriter {
         if (parent.builder.count() == 0) {
             parent.separator = level.separator;
         }
-        parent.builder.add(
-                level.separator.key,
-                element,
-                pointer.delta(),
-                pointer.deltaBytes(),
-                pointer.minRevision(),
-                pointer.maxRevision());
+        parent.addChild(level.separator.key, element, pointer);
     }
 
     private BlockPointer write(Level level) throws IOException {

@@ -6,6 +6,7 @@ import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.RecordSums;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The two key spaces of the index. Stateless.
@@ -64,27 +65,48 @@ final class IndexKeys {
             boolean tombstone,
             KeyValue record,
             @Nullable KeyVersion live) {
+        var version = version(main, sub, tombstone, record, live != null);
+        index.addRecord(indexKey, version);
+        if (version.lease() != 0 || (live != null && live.lease() != 0)) {
+            addAttachments(record.key(), version, live, index::addMarker);
+        }
+        return version;
+    }
+
+    /// Returns the entry for a backend record.
+    static KeyVersion version(long main, int sub, boolean tombstone, KeyValue record, boolean wasLive) {
         var bytes = record.encoded();
-        long lease = tombstone ? 0 : record.lease();
-        long oldLease = live == null ? 0 : live.lease();
-        var version = new KeyVersion(
+        return new KeyVersion(
                 main,
                 sub,
                 tombstone,
-                live != null,
+                wasLive,
                 record.createRevision(),
                 record.version(),
-                lease,
+                tombstone ? 0 : record.lease(),
                 bytes.length,
                 RecordSums.checksum(bytes));
-        index.addRecord(indexKey, version);
+    }
+
+    /// Passes the entries of the lease key space that a version causes to `markers`.
+    ///
+    /// @param live see [#add]
+    static void addAttachments(
+            byte[] key, KeyVersion version, @Nullable KeyVersion live, BiConsumer<byte[], KeyVersion> markers) {
+        long main = version.main();
+        int sub = version.sub();
+        long lease = version.lease();
+        long oldLease = live == null ? 0 : live.lease();
         if (oldLease != 0 && oldLease != lease) {
-            index.addMarker(attachment(oldLease, record.key()), KeyVersion.marker(main, sub, true, true));
+            markers.accept(attachment(oldLease, key), KeyVersion.marker(main, sub, true, true));
         }
         if (lease != 0) {
-            index.addMarker(attachment(lease, record.key()), KeyVersion.marker(main, sub, false, oldLease == lease));
+            markers.accept(attachment(lease, key), KeyVersion.marker(main, sub, false, oldLease == lease));
         }
-        return version;
+    }
+
+    static boolean isAttachment(byte[] indexKey) {
+        return indexKey[0] == LEASE;
     }
 
     /// Returns the version, or null if it is null or a tombstone.

@@ -1,7 +1,10 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.index.KeyIndex;
+import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.RecordSums;
+import dev.cetera.schema.Snapshot;
+import java.io.IOException;
 
 /// The key index of a backend file, up to date but not yet published to readers. Confined to its owner, and used once.
 public final class LoadedIndex {
@@ -18,11 +21,24 @@ public final class LoadedIndex {
     /// The revision of the last scheduled compaction, or -1. It exceeds the finished one while that is in progress.
     final long scheduledCompaction;
 
-    LoadedIndex(KeyIndex index, RecordSums records, long revision, long finishedCompaction, long scheduledCompaction) {
+    private LoadedIndex(
+            KeyIndex index, RecordSums records, long revision, long finishedCompaction, long scheduledCompaction) {
         this.index = index;
         this.records = records;
         this.revision = revision;
         this.finishedCompaction = finishedCompaction;
         this.scheduledCompaction = scheduledCompaction;
+    }
+
+    /// Describes an index that has all records of a file.
+    static LoadedIndex of(Snapshot file, KeyIndex index, RecordSums records) throws IOException {
+        long finished = file.compaction(MetaKey.FINISHED_COMPACTION);
+        long scheduled = file.compaction(MetaKey.SCHEDULED_COMPACTION);
+        // A scheduled compaction may already have removed the tombstones that were the newest revisions.
+        long revision = Math.max(Math.max(1, file.lastRevision()), Math.max(finished, scheduled));
+        if (revision < index.maintenance().flushedRevision()) {
+            throw file.corrupt("revision " + index.maintenance().flushedRevision() + " is missing");
+        }
+        return new LoadedIndex(index, records, revision, finished, scheduled);
     }
 }

@@ -21,7 +21,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The MVCC store: every key with its history. One applier writes to it, and any number of readers each see a
@@ -40,7 +39,7 @@ public final class Store implements Closeable {
     private final StoreLimits limits;
 
     private final IndexDirectory directory;
-    private final Consumer<String> log;
+    private final IndexSettings settings;
     private final RecordVerifier verifier;
 
     /// The indexes of replaced backend files, whose files [#maintain] deletes.
@@ -63,11 +62,11 @@ public final class Store implements Closeable {
 
     @SuppressWarnings("this-escape") // the view only stores the reference
     private Store(
-            Backend backend, StoreLimits limits, IndexDirectory directory, Consumer<String> log, LoadedIndex loaded) {
+            Backend backend, StoreLimits limits, IndexDirectory directory, IndexSettings settings, LoadedIndex loaded) {
         this.backend = backend;
         this.limits = limits;
         this.directory = directory;
-        this.log = log;
+        this.settings = settings;
         this.verifier = new RecordVerifier(backend.path());
         this.index = attach(loaded);
         view = new View(this, index.snapshot(), tail.slice(), loaded.revision, loaded.finishedCompaction);
@@ -82,11 +81,8 @@ public final class Store implements Closeable {
     /// gives revision 1 with nothing compacted. A backend can have only one store at a time.
     public static Restored restore(Backend backend, StoreLimits limits, IndexSettings settings) throws IOException {
         var directory = new IndexDirectory(backend.disk(), settings.directory(), limits.index());
-        LoadedIndex loaded;
-        try (var snapshot = backend.snapshot()) {
-            loaded = IndexLoader.open(snapshot, directory, settings.log());
-        }
-        var store = new Store(backend, limits, directory, settings.log(), loaded);
+        var loaded = IndexLoader.open(backend, directory, settings);
+        var store = new Store(backend, limits, directory, settings, loaded);
         return new Restored(store, store.unfinished(loaded));
     }
 
@@ -142,7 +138,7 @@ public final class Store implements Closeable {
 
     /// Builds the index of a file that is about to replace the backend.
     public LoadedIndex index(Snapshot received) throws IOException {
-        return IndexLoader.ofReceived(received, directory, log);
+        return IndexLoader.ofReceived(received, directory, settings);
     }
 
     /// Switches to the index of the file that is replacing the backend (see [Backend#replaceBy]). Older views

@@ -8,6 +8,7 @@ import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.bolt.WriteTx;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFullException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -239,6 +240,15 @@ public final class Backend implements Closeable {
     /// Returns the number of uncommitted changes in the overlay, which excludes [Bucket#KEY].
     public int shownChanges() {
         return overlay.values().stream().mapToInt(Map::size).sum();
+    }
+
+    /// See [Bolt#storePageMap]. Does nothing on a full disk.
+    public void storePageMap() throws IOException {
+        try {
+            bolt.storePageMap();
+        } catch (DiskFullException _) {
+            // The map only saves time.
+        }
     }
 
     /// Writes the changes of all ended entries and the index of the last one in one bolt transaction, and returns

@@ -100,6 +100,11 @@ public final class Snapshot implements Closeable {
         return compaction(MetaKey.SCHEDULED_COMPACTION) > compaction(MetaKey.FINISHED_COMPACTION);
     }
 
+    /// Returns the ID of this commit, which every writer raises.
+    public long txid() {
+        return tx.txid();
+    }
+
     /// Returns the annotation of this commit, or null if the file was last written by another program.
     public @Nullable Annotation annotation() {
         return Annotation.decode(tx.annotation());

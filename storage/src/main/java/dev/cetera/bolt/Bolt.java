@@ -162,6 +162,17 @@ public final class Bolt implements Closeable {
         }
     }
 
+    /// Stores a page map if a large file lacks one, so that the next [#open] need not walk the file. The commit changes
+    /// no bucket and no annotation.
+    public void storePageMap() throws IOException {
+        try (var tx = write()) {
+            if (!pageMap.exists() && newest.meta().bytes() >= pageMapFromBytes) {
+                tx.annotate(newest.meta().annotation().duplicate());
+                tx.commit();
+            }
+        }
+    }
+
     /// The number of open read transactions; approximate while a commit is in progress.
     public int openReadTransactions() {
         int references = newest.refCount();

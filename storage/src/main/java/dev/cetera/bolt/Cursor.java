@@ -117,6 +117,15 @@ public final class Cursor {
         return isBucket() ? new byte[0] : leaf().value(index[depth - 1]);
     }
 
+    /// Estimates the fraction of the bucket that precedes the current key, from its position in the tree.
+    public double fraction() {
+        double fraction = 0;
+        for (int level = depth - 1; level >= 0; level--) {
+            fraction = (index[level] + fraction) / path[level].count();
+        }
+        return fraction;
+    }
+
     /// Verifies the branch keys above the current key, which a scan does not otherwise read. It does so only at
     /// the two ends of a leaf, so a scan can call it for every key.
     public void checkBranchKeys() throws CorruptionException {

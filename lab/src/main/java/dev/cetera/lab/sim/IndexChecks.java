@@ -49,6 +49,9 @@ final class IndexChecks {
     /// Its files; null if there was none or they were damaged.
     private @Nullable Runs startRuns;
 
+    /// Whether the last start found the saved progress of a rebuild.
+    private boolean interruptedRebuild;
+
     private long compactedAtStart;
     private boolean rebuilt;
 
@@ -86,6 +89,7 @@ final class IndexChecks {
                 () -> name + " must rebuild its index: the checkpoint names a missing or damaged file");
         startCheckpoint = checkpoint;
         startRuns = runs;
+        interruptedRebuild = disk.exists(IndexDisk.REBUILD_STATE);
         observed = new IndexDisk(disk, events);
         return observed;
     }
@@ -93,6 +97,7 @@ final class IndexChecks {
     /// Checks that a start has reused the files if they were intact, and has deleted all others.
     void started(StateMachine machine) throws IOException {
         var runs = observed.takeBackendReplaced() ? null : startRuns;
+        boolean resumed = interruptedRebuild && runs == null && !observed.hasDeletedRebuildState();
         var open = observed.openFiles();
         var stored = files(observed);
         var needed = new TreeSet<>(open);
@@ -100,7 +105,10 @@ final class IndexChecks {
             checkpointed = false;
             if (machine.store().view().revision() > 1) {
                 rebuilt = true;
-                events.accept("rebuild");
+                events.accept(resumed ? "resumed rebuild" : "rebuild");
+            }
+            if (stored.contains(IndexDisk.REBUILD_STATE)) {
+                needed.add(IndexDisk.REBUILD_STATE); // until a commit names the result
             }
         } else {
             // A start that has much to add writes further runs, and may merge these.

@@ -6,6 +6,7 @@ import dev.cetera.disk.DiskFullException;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.index.BulkLoad;
 import dev.cetera.index.IndexMaintenance;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -23,10 +24,14 @@ final class IndexDisk implements Disk {
     /// The methods of [IndexMaintenance] that create files.
     private static final Set<String> WRITERS = Set.of("flush", "merge");
 
+    /// The saved progress of a rebuild.
+    static final Path REBUILD_STATE = Host.INDEX.resolve("rebuild");
+
     private final Disk disk;
     private final Consumer<String> events;
     private final List<IndexFile> open = new ArrayList<>();
     private boolean backendReplaced;
+    private boolean deletedRebuildState;
     private Runnable onNewFile = () -> {};
     private int filesToSkip = -1;
 
@@ -55,6 +60,10 @@ final class IndexDisk implements Disk {
         return replaced;
     }
 
+    boolean hasDeletedRebuildState() {
+        return deletedRebuildState;
+    }
+
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {
         var file = disk.open(path, mode);
@@ -64,7 +73,7 @@ final class IndexDisk implements Disk {
         var writer = mode == OpenMode.CREATE_NEW ? writer() : "";
         if (!writer.isEmpty()) {
             boolean nested = open.stream().anyMatch(other -> other.writer.equals("merge") && !other.synced);
-            events.accept(nested ? writer + " in merge" : writer);
+            events.accept(writer.equals("rebuild") ? "run of a rebuild" : nested ? writer + " in merge" : writer);
             if (filesToSkip-- == 0) {
                 onNewFile.run();
             }
@@ -76,11 +85,19 @@ final class IndexDisk implements Disk {
 
     private static String writer() {
         return StackWalker.getInstance()
-                .walk(frames -> frames.filter(frame -> frame.getClassName().equals(IndexMaintenance.class.getName()))
-                        .map(StackWalker.StackFrame::getMethodName)
-                        .filter(WRITERS::contains)
+                .walk(frames -> frames.map(IndexDisk::writer)
+                        .filter(writer -> !writer.isEmpty())
                         .findFirst()
                         .orElse(""));
+    }
+
+    private static String writer(StackWalker.StackFrame frame) {
+        if (frame.getClassName().equals(BulkLoad.class.getName())) {
+            return "rebuild";
+        }
+        return frame.getClassName().equals(IndexMaintenance.class.getName()) && WRITERS.contains(frame.getMethodName())
+                ? frame.getMethodName()
+                : "";
     }
 
     @Override
@@ -116,6 +133,7 @@ final class IndexDisk implements Disk {
 
     @Override
     public void delete(Path path) throws IOException {
+        deletedRebuildState |= path.equals(REBUILD_STATE);
         disk.delete(path);
     }
 
@@ -132,7 +150,7 @@ final class IndexDisk implements Disk {
     private final class IndexFile implements DiskFile {
         private final DiskFile file;
 
-        /// One of [#WRITERS], or empty for an existing file.
+        /// One of [#WRITERS] or "rebuild", or empty for an existing file.
         private final String writer;
 
         private boolean synced;

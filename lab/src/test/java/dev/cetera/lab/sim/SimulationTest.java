@@ -36,7 +36,7 @@ class SimulationTest {
                 .toList();
         assertThat(events)
                 .contains("flush in merge", "merge in merge", "crash in flush", "crash in merge", "entries dropped")
-                .contains("spill")
+                .contains("spill", "crash in rebuild", "resumed rebuild")
                 .containsAll(
                         Stream.of(IndexFaults.Kind.values()).map(Enum::name).toList());
     }

@@ -1,0 +1,90 @@
+package dev.cetera.mvcc;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.index.KeyVersion;
+import dev.cetera.schema.RecordSums;
+import dev.cetera.schema.Revision;
+import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/// What is known of the records that were added to an index so far. It is the saved position of an [IndexRebuild].
+/// Confined to one thread.
+final class RecordSummary {
+    RecordSums sums = RecordSums.EMPTY;
+    long records;
+
+    /// The number of records with a lease.
+    long leased;
+
+    /// The number of entries that the merge of a rebuild has written.
+    long merged;
+
+    /// The revision of the last record. Revision 1 has no changes.
+    Revision last = new Revision(1, 0);
+
+    /// The first revision that makes a record obsolete.
+    long firstSuperseding = Long.MAX_VALUE;
+
+    /// See [dev.cetera.index.IndexMaintenance#irregularRevision].
+    long irregularRevision = -1;
+
+    /// Accounts for the next record in revision order.
+    void add(KeyVersion version) {
+        var revision = new Revision(version.main(), version.sub());
+        sums = sums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
+        records++;
+        leased += version.lease() != 0 ? 1 : 0;
+        if (!version.tombstone() && version.version() < 1 && version.bytes() > 0) {
+            irregularRevision = Long.MAX_VALUE; // the next put of this key may get version 1
+        } else if (!revision.follows(last)) {
+            irregularRevision = Math.max(irregularRevision, version.main());
+        }
+        last = revision;
+    }
+
+    /// Accounts for a record's predecessor, in any order.
+    ///
+    /// @param older the preceding version of the record's key, or null
+    void addPredecessor(KeyVersion version, @Nullable KeyVersion older) {
+        if (older != null || version.tombstone()) {
+            firstSuperseding = Math.min(firstSuperseding, version.main());
+        }
+        if (IndexKeys.live(older) != null && version.version() == 1) {
+            irregularRevision = Math.max(irregularRevision, version.main());
+        }
+    }
+
+    ByteString encode() {
+        long[] fields = {
+            sums.plain(),
+            sums.weighted(),
+            records,
+            leased,
+            merged,
+            last.main(),
+            last.sub(),
+            firstSuperseding,
+            irregularRevision
+        };
+        var out = ByteBuffer.allocate(fields.length * Long.BYTES);
+        LongStream.of(fields).forEach(out::putLong);
+        return ByteString.copyFrom(out.flip());
+    }
+
+    /// Returns the summary of no records if the bytes are empty.
+    static RecordSummary decode(ByteString bytes) {
+        var summary = new RecordSummary();
+        if (!bytes.isEmpty()) {
+            var in = bytes.asReadOnlyByteBuffer();
+            summary.sums = new RecordSums(in.getLong(), in.getLong());
+            summary.records = in.getLong();
+            summary.leased = in.getLong();
+            summary.merged = in.getLong();
+            summary.last = new Revision(in.getLong(), in.getLong());
+            summary.firstSuperseding = in.getLong();
+            summary.irregularRevision = in.getLong();
+        }
+        return summary;
+    }
+}
