@@ -1,0 +1,215 @@
+package dev.cetera.lab.interop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Partitions real processes with `--autopilot` in the middle of membership changes. Each change must end without a
+/// command once the network is whole. Member `mN` runs on host N of [Namespaces].
+@Tag("interop")
+class AutopilotPartitionInteropTest {
+    private static final List<Integer> ALL = List.of(1, 2, 3);
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private final Map<Integer, Process> processes = new HashMap<>();
+    private final List<String> acknowledged = new ArrayList<>();
+    private Namespaces network;
+
+    @Test
+    void aJoinAReplacementAndALeaveEndAfterAPartition() throws Exception {
+        network = evidence.closing(new Namespaces(ALL.size()));
+        start(1, "m1");
+        start(2, "m2");
+        awaitVoters(List.of(1, 2));
+
+        partitionDuringJoin();
+        partitionDuringReplacement();
+        partitionDuringLeave();
+    }
+
+    private void partitionDuringJoin() throws Exception {
+        start(3, "m3");
+        await("m3 is added", () -> logs(1, 2).contains("because m3 at " + peerUrl(3) + " asked to join"));
+        network.isolate(3);
+        await("m3 is unreachable", () -> ctl(1, "cluster", "status").contains("unreachable"));
+        put(1);
+
+        network.connect(3);
+        awaitVoters(ALL);
+    }
+
+    /// Isolates the leader between the removal and the end of the replacement, when the quorum depends on it.
+    private void partitionDuringReplacement() throws Exception {
+        int leader = leader();
+        int lost = leader % 3 + 1;
+        int other = lost % 3 + 1;
+        var formerId = memberId(status(lost));
+        process(lost).destroyForcibly().waitFor();
+        start(lost, "empty");
+        await("the former member is removed", () -> logs(leader, other).contains("autopilot is removing member"));
+        network.isolate(leader);
+        await("the leader steps down", () -> !status(leader).has("leader"));
+
+        network.connect(leader);
+        awaitVoters(ALL);
+        assertThat(memberId(status(lost))).isNotEqualTo(formerId);
+    }
+
+    /// The leaving member is the leader, and misses both the election and its removal.
+    private void partitionDuringLeave() throws Exception {
+        int leaving = leader();
+        var staying = ALL.stream().filter(host -> host != leaving).toList();
+        network.isolate(leaving);
+        put(staying.getFirst());
+        assertThat(ctl(staying.getFirst(), "cluster", "leave", "m" + leaving)).contains("has left the cluster");
+        assertThat(process(leaving).isAlive()).isTrue();
+
+        network.connect(leaving);
+        await("the member exits", () -> !process(leaving).isAlive());
+        assertThat(process(leaving).exitValue()).as(logs(leaving)).isZero();
+        awaitVoters(staying);
+    }
+
+    // Processes
+
+    private void start(int host, String dataDir) throws IOException {
+        var program = Program.underTest()
+                .withFlags(
+                        "--autopilot",
+                        "--name=m" + host,
+                        "--data-dir=" + evidence.directory().resolve(dataDir),
+                        "--listen-peer-urls=" + peerUrl(host),
+                        "--initial-advertise-peer-urls=" + peerUrl(host),
+                        "--listen-client-urls=" + clientUrl(host),
+                        "--advertise-client-urls=" + clientUrl(host),
+                        "--initial-cluster-release=latest",
+                        host == 3
+                                ? "--join=" + peerUrl(1)
+                                : "--initial-cluster=m1=" + peerUrl(1) + ",m2=" + peerUrl(2));
+        var builder = network.on(host, program.command())
+                .redirectOutput(Redirect.appendTo(log(host).toFile()));
+        builder.environment().putAll(program.environment());
+        var process = builder.start();
+        processes.put(host, process);
+        var _ = evidence.<AutoCloseable>closing(() -> process.destroyForcibly().waitFor());
+    }
+
+    private Process process(int host) {
+        return Objects.requireNonNull(processes.get(host));
+    }
+
+    private Path log(int host) {
+        return evidence.directory().resolve("m" + host + ".log");
+    }
+
+    private String logs(int... hosts) throws IOException {
+        var text = new StringBuilder();
+        for (int host : hosts) {
+            text.append(Files.readString(log(host)));
+        }
+        return text.toString();
+    }
+
+    private static String peerUrl(int host) {
+        return "http://" + Namespaces.address(host) + ":2380";
+    }
+
+    private static String clientUrl(int host) {
+        return "http://" + Namespaces.address(host) + ":2379";
+    }
+
+    // Requests, each from the member's own host
+
+    private String ctl(int host, String... arguments) throws IOException, InterruptedException {
+        var command = new ArrayList<>(
+                List.of(Program.repository().resolve("bin/ceteractl").toString(), "--endpoints=" + clientUrl(host)));
+        command.addAll(List.of(arguments));
+        var builder = network.on(host, command);
+        builder.environment().put("CETERA_BUILD", "never");
+        return Namespaces.run(builder);
+    }
+
+    private JsonObject call(int host, String method, String body) throws IOException, InterruptedException {
+        var curl = List.of("curl", "-fsS", "--noproxy", "*", "-m", "3", "-d", body, clientUrl(host) + "/v3/" + method);
+        return JsonParser.parseString(Namespaces.run(network.on(host, curl))).getAsJsonObject();
+    }
+
+    private JsonObject status(int host) throws IOException, InterruptedException {
+        return call(host, "maintenance/status", "{}");
+    }
+
+    private static JsonElement memberId(JsonObject status) {
+        return status.getAsJsonObject("header").get("member_id");
+    }
+
+    private int leader() {
+        var leader = new int[1];
+        await("a leader", () -> {
+            leader[0] = leader[0] % ALL.size() + 1;
+            var status = status(leader[0]);
+            return memberId(status).equals(status.get("leader"));
+        });
+        return leader[0];
+    }
+
+    private void put(int host) {
+        var key = Base64.getEncoder().encodeToString(("k" + acknowledged.size()).getBytes(UTF_8));
+        await(
+                "a write at m" + host,
+                () -> call(host, "kv/put", "{\"key\":\"" + key + "\"}").has("header"));
+        acknowledged.add(key);
+    }
+
+    /// Waits until these are exactly the voters, and each of them takes a write and has all acknowledged ones.
+    private void awaitVoters(List<Integer> hosts) {
+        var names = hosts.stream().map(host -> "m" + host).toList();
+        for (int host : hosts) {
+            await("m" + host + " lists the voters " + names, () -> voters(host).equals(names));
+            put(host);
+            for (var key : acknowledged) {
+                await(
+                        "m" + host + " has the key " + key,
+                        () -> call(host, "kv/range", "{\"key\":\"" + key + "\"}")
+                                .has("kvs"));
+            }
+        }
+    }
+
+    /// Returns the sorted names of the members, with an empty string for a learner or one that has not started.
+    private List<String> voters(int host) throws IOException, InterruptedException {
+        return call(host, "cluster/member/list", "{}").getAsJsonArray("members").asList().stream()
+                .map(JsonElement::getAsJsonObject)
+                .map(member -> member.has("clientURLs") && !member.has("isLearner")
+                        ? member.get("name").getAsString()
+                        : "")
+                .sorted()
+                .toList();
+    }
+
+    private static void await(String what, Callable<Boolean> condition) {
+        Await.await(what, Cluster.PATIENCE, condition);
+    }
+}
