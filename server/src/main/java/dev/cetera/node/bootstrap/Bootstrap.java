@@ -122,7 +122,7 @@ public final class Bootstrap {
             var v2Deprecation = new V2Deprecation(config.settings());
             prepareDirectories(disk, config);
             var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart(v2Deprecation) : bootstrap.begin();
-            bootstrap.forceGuard.recordStart();
+            ForceNewClusterGuard.recordStart(disk, config);
             booted = true;
             return member;
         } finally {

@@ -38,36 +38,45 @@ final class ForceNewClusterGuard {
         this.disk = disk;
         this.config = config;
         this.environment = environment;
-        this.marker = config.memberDir().resolve("forced-new-cluster");
+        this.marker = marker(config);
     }
 
-    private boolean hasFlag() {
+    private static Path marker(MemberConfig config) {
+        return config.memberDir().resolve("forced-new-cluster");
+    }
+
+    private static boolean hasFlag(MemberConfig config) {
         return config.clustering().restart() == Clustering.Restart.ALONE;
     }
 
     /// Returns whether this restart should remove the other members.
     boolean shouldForce(Wal.Metadata identity, RecoveredState log, StateMachine machine) throws IOException {
-        if (!hasFlag() || !disk.exists(marker)) {
-            return hasFlag();
+        if (!hasFlag(config) || !disk.exists(marker)) {
+            return hasFlag(config);
         }
-        // A joining member without entries has nothing to recover.
-        boolean isEmpty =
-                ForceNewCluster.lastIndex(log) == 0 && machine.backend().consistentIndex() == 0;
-        if (!isEmpty && !hasQuorum(identity, ForceNewCluster.membersAtEndOfLog(log, machine))) {
+        // A member has nothing to recover before its log has reached its own addition, or its first election.
+        var members = ForceNewCluster.membersAtEndOfLog(log, machine);
+        boolean isNew = members.stream().noneMatch(member -> member.id() == identity.nodeId())
+                || (log.hardState().term() <= 1
+                        && log.snapshot().index() == 0
+                        && machine.backend().consistentIndex() == 0);
+        if (!isNew && !hasQuorum(identity, members)) {
             return true;
         }
-        LOG.warning("ignoring --force-new-cluster, because the previous start had it too and the cluster needs no"
-                + " recovery; remove the flag. To remove the other members nevertheless, stop them first");
+        LOG.warning(
+                "ignoring --force-new-cluster, because the directory is new or its previous start had the flag too,"
+                        + " and the cluster needs no recovery; remove the flag. To remove the other members nevertheless, stop them first");
         return false;
     }
 
     /// Records whether this start has the flag. Called after the recovery is durable, so that an interrupted one is
-    /// repeated.
-    void recordStart() throws IOException {
-        if (hasFlag() == disk.exists(marker)) {
+    /// repeated, and before autopilot creates a WAL, on which the flag must have no effect.
+    static void recordStart(Disk disk, MemberConfig config) throws IOException {
+        var marker = marker(config);
+        if (hasFlag(config) == disk.exists(marker)) {
             return;
         }
-        if (hasFlag()) {
+        if (hasFlag(config)) {
             disk.open(marker, OpenMode.CREATE).close();
         } else {
             disk.delete(marker);

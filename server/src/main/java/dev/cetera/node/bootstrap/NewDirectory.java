@@ -46,6 +46,7 @@ public final class NewDirectory {
     }
 
     private void create(InitialState state) throws IOException {
+        ForceNewClusterGuard.recordStart(disk, config);
         new StartRelease(disk, config).record(state.release());
         var metadata = new Wal.Metadata(state.memberId(), state.clusterId());
         try (var wal = Wal.create(disk, config.logDir(), metadata, walOptions)) {
