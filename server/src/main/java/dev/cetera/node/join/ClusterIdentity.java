@@ -142,9 +142,7 @@ record ClusterIdentity(
         if (known.isEmpty() && !knowsThis) {
             return new Match(Kind.FOREIGN, "which has had no member of --initial-cluster");
         }
-        boolean knowsFormerMembers = cluster.stream()
-                .anyMatch(
-                        contact -> contact.report() != null && contact.report().getHistoryCount() > 0);
+        boolean knowsFormerMembers = cluster.stream().anyMatch(Contact::reportsHistory);
         if (!mayBootstrap) {
             return knowsThis && (!knowsFormerMembers || knowsAnotherUrl(history))
                     ? Match.OWN

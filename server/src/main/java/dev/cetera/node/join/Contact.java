@@ -69,6 +69,15 @@ record Contact(
         return report != null && report.getLeader() != 0 && report.getLeader() == report.getID();
     }
 
+    boolean reportsHistory() {
+        return report != null && report.getHistoryCount() > 0;
+    }
+
+    /// Returns whether it has recorded a member, which it does once that has a name or has connected.
+    boolean hasSeen(long id) {
+        return report != null && report.getHistoryList().stream().anyMatch(known -> known.getID() == id);
+    }
+
     boolean hasAutopilot() {
         return report != null && report.getAutopilot();
     }

@@ -27,12 +27,14 @@ import org.jspecify.annotations.Nullable;
 ///     other clusters are failures
 /// @param foreignUrls the URLs that belong to other clusters
 /// @param listened whether running members have had time to dial this one
+/// @param requested whether it has sent a join request to a cluster with a leader
 record JoinPlanner(
         MemberReport self,
         ClusterIdentity identity,
         List<Contact> contacts,
         Set<String> foreignUrls,
-        boolean listened) {
+        boolean listened,
+        boolean requested) {
     /// The next step.
     sealed interface Decision {}
 
@@ -143,14 +145,32 @@ record JoinPlanner(
                     + Log.shown(namesakes.getFirst().url()) + "; stop it, or use another --name");
         }
         var admitting = running.stream().filter(Contact::hasAutopilot).toList();
+        var view = clusters.getFirst().view();
         if (admitting.isEmpty()) {
-            return startAsAdded(clusters.getFirst().view(), release);
+            return startAmongEtcdMembers(view, release);
         }
-        return new Request(
-                admitting.stream().map(Contact::url).toList(),
-                clusters.getFirst().view(),
-                release,
-                admitting.stream().anyMatch(Contact::hasLeader));
+        boolean hasLeader = admitting.stream().anyMatch(Contact::hasLeader);
+        var added = clusters.stream()
+                .flatMap(cluster -> cluster.view().members().stream())
+                .filter(identity::isAddedForThis)
+                .findFirst();
+        if (added.isPresent()) {
+            // A leader may be removing that ID at this member's request. Earlier builds also add members without names.
+            boolean mayTake = !hasLeader || (!requested && admitting.stream().allMatch(Contact::reportsHistory));
+            if (mayTake && isUnused(added.get().id(), view)) {
+                return new Start(added.get().id(), view, release);
+            }
+            if (!hasLeader) {
+                return new Wait("waiting for a leader, or until all members confirm that member "
+                        + MemberId.text(added.get().id()) + " has never run; if it has not, start once without"
+                        + " --autopilot: " + contacts);
+            }
+            if (!listened) {
+                return new Wait("waiting for all members to list member "
+                        + MemberId.text(added.get().id()));
+            }
+        }
+        return new Request(admitting.stream().map(Contact::url).toList(), view, release, hasLeader);
     }
 
     /// Returns the cluster version or, while that is undecided, the lowest release of the members.
@@ -169,25 +189,27 @@ record JoinPlanner(
                 : VersionPolicy.lowest(releases).withoutPatch();
     }
 
-    /// Handles a cluster in which no responding member runs autopilot. An ID from `member add` is used only if every
-    /// other member has responded, so none of them runs autopilot or knows that this ID has run before.
-    private Decision startAsAdded(PeerClient.ClusterView view, Version release) {
-        var added = view.members().stream()
-                .filter(member -> !Collections.disjoint(member.peerUrls(), identity.peerUrls()))
-                .findFirst();
-        if (added.isPresent()) {
-            long id = added.get().id();
-            boolean allResponded = view.members().stream()
-                    .allMatch(member -> member.id() == id
-                            || !where(contact -> member.peerUrls().contains(contact.url()) && contact.report() != null)
-                                    .isEmpty());
-            boolean neverPublished = contacts.stream()
-                    .filter(contact -> contact.cluster() != null)
-                    .allMatch(contact -> contact.members().stream()
-                            .anyMatch(member ->
-                                    member.id() == id && member.clientUrls().isEmpty()));
-            if (allResponded && neverPublished) {
-                return new Start(id, view, release);
+    /// Returns whether an ID from `member add` has never run: all other members list it as unpublished, and none has
+    /// seen it connect. Only a member that has itself just been added need not be running.
+    private boolean isUnused(long id, PeerClient.ClusterView view) {
+        boolean allResponded = view.members().stream()
+                .allMatch(member -> member.id() == id
+                        || contacts.stream()
+                                .anyMatch(contact -> member.peerUrls().contains(contact.url())
+                                        && (member.started() ? contact.cluster() : contact.report()) != null));
+        return allResponded
+                && where(contact -> contact.cluster() != null).stream()
+                        .allMatch(contact -> !contact.hasSeen(id)
+                                && contact.members().stream()
+                                        .anyMatch(member -> member.id() == id
+                                                && member.clientUrls().isEmpty()));
+    }
+
+    /// Handles a cluster in which no responding member runs autopilot.
+    private Decision startAmongEtcdMembers(PeerClient.ClusterView view, Version release) {
+        for (var member : view.members()) {
+            if (!Collections.disjoint(member.peerUrls(), identity.peerUrls()) && isUnused(member.id(), view)) {
+                return new Start(member.id(), view, release);
             }
         }
         return new Wait("waiting for a member with --autopilot; without one, all members must be up, and this one must"

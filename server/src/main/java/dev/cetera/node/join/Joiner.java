@@ -62,6 +62,7 @@ public final class Joiner {
     /// When the first attempt began. The owner serves the peer URLs from then on.
     private volatile @Nullable Long startNanos;
 
+    private volatile boolean requested;
     private volatile String damage;
     private volatile AutopilotFile stored;
     private volatile String loggedStatus = "";
@@ -193,7 +194,7 @@ public final class Joiner {
                 .toList();
         var contacts = knownUrls.accept(others, identity);
         store(List.of(), false);
-        var planner = new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listened);
+        var planner = new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listened, requested);
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
             case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
@@ -217,6 +218,7 @@ public final class Joiner {
             throws IOException {
         directory.checkLearners(plan.cluster().members(), plan.release());
         store(List.of(), plan.hasLeader());
+        requested = requested || plan.hasLeader();
         var request = JoinRequest.newBuilder()
                 // A damaged member that has not stored its ID must not be admitted, and only learns why it waits.
                 .setID(stored.joinId())

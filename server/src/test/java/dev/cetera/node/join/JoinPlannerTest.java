@@ -2,13 +2,16 @@ package dev.cetera.node.join;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.api.ceterapb.KnownMember;
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class JoinPlannerTest {
@@ -63,7 +66,7 @@ class JoinPlannerTest {
                 mayBootstrap,
                 List.of(),
                 List.of());
-        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true).decide();
+        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true, false).decide();
     }
 
     @Test
@@ -98,6 +101,29 @@ class JoinPlannerTest {
                     assertThat(plan.id()).isEqualTo(97);
                     assertThat(plan.release().shortText()).isEqualTo("3.6");
                 });
+    }
+
+    private static Contact with(Contact contact, UnaryOperator<MemberReport.Builder> change) {
+        var report = change.apply(Objects.requireNonNull(contact.report()).toBuilder());
+        return new Contact(contact.url(), report.build(), contact.cluster(), "");
+    }
+
+    @Test
+    void anIdFromMemberAddIsTakenUnlessItMayHaveRun() throws Exception {
+        var added = Member.of(1, List.of(url("a")), "");
+        var alone = running("b", true, added, member(2, "b", true));
+        assertThat(decide(empty("a"), false, alone))
+                .isInstanceOfSatisfying(
+                        JoinPlanner.Start.class, plan -> assertThat(plan.id()).isEqualTo(1));
+
+        var witness =
+                with(alone, report -> report.addHistory(KnownMember.newBuilder().setID(1)));
+        assertThat(decide(empty("a"), false, witness)).isInstanceOf(JoinPlanner.Wait.class);
+        assertThat(decide(empty("a"), false, with(witness, report -> report.setLeader(2))))
+                .isInstanceOf(JoinPlanner.Request.class);
+
+        var ofThree = running("b", true, added, member(2, "b", true), member(3, "c", true));
+        assertThat(decide(empty("a"), false, ofThree, waiting(empty("c")))).isInstanceOf(JoinPlanner.Wait.class);
     }
 
     @Test
