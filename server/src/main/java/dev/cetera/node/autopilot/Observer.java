@@ -65,7 +65,7 @@ public final class Observer {
         long commit = engine.status().commit();
         var membership = engine.membership();
         var members = membership.members().stream()
-                .map(member -> observe(member, commit))
+                .map(member -> observe(named(member), commit))
                 .toList();
         var confirmed = candidates.stream().map(this::confirm).toList();
         return CompletableFutures.all(members)
@@ -79,6 +79,15 @@ public final class Observer {
                                 learnerLimit(),
                                 waiting,
                                 engine.machine().alarms().list()));
+    }
+
+    /// Restores the name under which a member was added. Snapshots contain only the names that are published.
+    private Member named(Member member) {
+        return history.get().members().stream()
+                .filter(known -> !member.started() && known.getID() == member.id())
+                .findFirst()
+                .map(known -> new Member(member.id(), member.peerUrls(), known.getName(), List.of(), member.learner()))
+                .orElse(member);
     }
 
     private CompletableFuture<ObservedMember> observe(Member member, long commit) {

@@ -184,7 +184,7 @@ final class Planner {
     private Plan.Step addition(Candidate candidate) {
         boolean learner = cluster.learnerLimit() > 0;
         return new Plan.Add(
-                new Member(candidate.id(), candidate.peerUrls(), "", List.of(), learner),
+                new Member(candidate.id(), candidate.peerUrls(), candidate.name(), List.of(), learner),
                 "adding " + (learner ? "learner " : "voter ") + MemberId.text(candidate.id()) + ", because " + candidate
                         + " asked to join");
     }

@@ -50,6 +50,9 @@ record JoinPlanner(
     record Request(List<String> urls, PeerClient.ClusterView cluster, Version release, boolean hasLeader)
             implements Decision {}
 
+    /// Draw another ID, because the cluster has added this one at a peer URL that the member has left.
+    record NewId() implements Decision {}
+
     /// Try again later. The reason begins with "waiting".
     record Wait(String reason) implements Decision {}
 
@@ -116,6 +119,11 @@ record JoinPlanner(
                     + Releases.NEWEST.shortText());
         }
         var release = Releases.presenting(version, Releases.DEFAULT);
+        if (clusters.stream()
+                .flatMap(cluster -> cluster.view().members().stream())
+                .anyMatch(this::hasMoved)) {
+            return new NewId();
+        }
         for (var cluster : clusters) {
             if (cluster.view().members().stream().anyMatch(member -> member.id() == self.getID())) {
                 return new Start(self.getID(), cluster.view(), release);
@@ -171,6 +179,13 @@ record JoinPlanner(
             }
         }
         return new Request(admitting.stream().map(Contact::url).toList(), view, release, hasLeader);
+    }
+
+    /// A voter keeps its ID at any URL, because the quorum may depend on it.
+    private boolean hasMoved(Member member) {
+        return member.id() == self.getID()
+                && member.learner()
+                && Collections.disjoint(member.peerUrls(), identity.peerUrls());
     }
 
     /// Returns the cluster version or, while that is undecided, the lowest release of the members.

@@ -55,13 +55,13 @@ public final class Joiner {
     private final MemberConfig config;
     private final Environment environment;
     private final NewDirectory directory;
-    private final ClusterIdentity identity;
-    private final long id;
     private final KnownUrls knownUrls = new KnownUrls();
 
     /// When the first attempt began. The owner serves the peer URLs from then on.
     private volatile @Nullable Long startNanos;
 
+    private volatile long id;
+    private volatile ClusterIdentity identity;
     private volatile boolean requested;
     private volatile String damage;
     private volatile AutopilotFile stored;
@@ -75,7 +75,7 @@ public final class Joiner {
         this.directory = new NewDirectory(disk, config, environment.walOptions());
         this.stored = stored;
         this.damage = damage;
-        this.id = stored.joinId() != 0 ? stored.joinId() : environment.random().nextLong() | 1;
+        this.id = stored.joinId() != 0 ? stored.joinId() : drawId(environment);
         this.identity = ClusterIdentity.of(
                 config,
                 id,
@@ -83,6 +83,10 @@ public final class Joiner {
                         ? 0
                         : ClusterHistory.read(disk, config.memberDir()).clusterId());
         learn(stored.knownPeerUrls());
+    }
+
+    private static long drawId(Environment environment) {
+        return environment.random().nextLong() | 1;
     }
 
     /// Examines the data directory.
@@ -197,6 +201,11 @@ public final class Joiner {
         var planner = new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listened, requested);
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
+            case JoinPlanner.NewId() -> {
+                id = drawId(environment);
+                identity = ClusterIdentity.of(config, id, identity.clusterId());
+                store(List.of(), false);
+            }
             case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
             case JoinPlanner.Alone() -> throw new StartException(damage + "; no other member is known to replace it");
             case JoinPlanner.Request request -> {

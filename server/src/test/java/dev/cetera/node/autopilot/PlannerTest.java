@@ -71,7 +71,7 @@ class PlannerTest {
                 .isInstanceOfSatisfying(
                         Plan.Add.class,
                         step -> assertThat(step.member())
-                                .isEqualTo(new Member(30, List.of(url(3)), "", List.of(), true)));
+                                .isEqualTo(new Member(30, List.of(url(3)), "m3", List.of(), true)));
     }
 
     @Test

@@ -127,6 +127,13 @@ class JoinPlannerTest {
     }
 
     @Test
+    void aLearnerThatWasAddedAtAnotherUrlDrawsANewId() throws Exception {
+        var moved = new Member('a', List.of(url("x")), "a", List.of(), true);
+        assertThat(decide(empty("a"), running("b", true, moved, member(2, "b", true))))
+                .isInstanceOf(JoinPlanner.NewId.class);
+    }
+
+    @Test
     void amongEtcdMembersItStartsOnlyUnderAnIdThatHasNeverRun() throws Exception {
         var b = member(2, "b", true);
         var added = member(1, "a", false);
