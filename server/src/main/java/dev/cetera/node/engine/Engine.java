@@ -27,6 +27,7 @@ import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.apply.SnapshotInstaller;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.join.SuccessorCheck;
 import dev.cetera.node.lease.LeaderForwarder;
 import dev.cetera.node.lease.LeaseRouter;
 import dev.cetera.node.raft.DiskStallStepDown;
@@ -230,7 +231,8 @@ public final class Engine implements RaftReceiver {
                 this::linearize,
                 peerReleases,
                 environment);
-        this.removalHandler = new RemovalHandler(environment.removed());
+        var successorCheck = new SuccessorCheck(config, memberId, clusterId, environment, this::fail);
+        this.removalHandler = new RemovalHandler(() -> successorCheck.removed(members.now()));
         this.received = new ReceivedDatabases(result.disk(), result.snapshots(), this::restore, time, nodeMetrics);
         this.initialTickAdvance = new InitialTickAdvance(memberId, config, time.nanos());
         this.raft = raft(result.recovered(), environment);
