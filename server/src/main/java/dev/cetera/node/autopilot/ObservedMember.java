@@ -11,9 +11,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param report null if it did not respond under its ID
 /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
-record ObservedMember(Member member, @Nullable MemberReport report, long lag) {
+/// @param cutOff whether it knows no leader although the observer does
+record ObservedMember(Member member, @Nullable MemberReport report, long lag, boolean cutOff) {
     /// The lag above which a member does not count as healthy. It exceeds what a busy member applies per round trip.
     private static final long MAX_LAG = 20_000;
+
+    ObservedMember(Member member, @Nullable MemberReport report, long lag) {
+        this(member, report, lag, false);
+    }
 
     long id() {
         return member.id();
@@ -39,10 +44,13 @@ record ObservedMember(Member member, @Nullable MemberReport report, long lag) {
         if (report.getDiverged()) {
             return MemberStatus.Health.DIVERGED;
         }
-        if (!hasPublished()) {
+        if (!hasPublished() || report.getStarting()) {
             return MemberStatus.Health.STARTING;
         }
-        return lag > MAX_LAG ? MemberStatus.Health.LAGGING : MemberStatus.Health.HEALTHY;
+        if (cutOff) {
+            return MemberStatus.Health.UNREACHABLE;
+        }
+        return lag > MAX_LAG || report.getStalled() ? MemberStatus.Health.LAGGING : MemberStatus.Health.HEALTHY;
     }
 
     boolean isHealthy() {

@@ -49,6 +49,8 @@ public final class Observer {
                 .setQuotaBytes(config.effectiveQuotaBytes())
                 .setOutOfMemory(memory.usedBytes() > memory.limitBytes())
                 .setActivity(activity.get())
+                .setStarting(!engine.isPublished())
+                .setStalled(engine.isBehind())
                 .setClusterID(engine.clusterId())
                 .addAllHistory(known.members())
                 .addAllTokenHashes(known.tokenHashes())
@@ -103,9 +105,17 @@ public final class Observer {
             if (failed != null || report.getState() != MemberReport.State.RUNNING || report.getID() != member.id()) {
                 return new ObservedMember(member, null, -1);
             }
+            if (lacksLeader(report) && engine.status().leader() != 0) {
+                return new ObservedMember(member, report, -1, true);
+            }
             boolean known = report.getAppliedIndex() > 0 || !report.getName().isEmpty();
             return new ObservedMember(member, report, known ? Math.max(0, commit - report.getAppliedIndex()) : -1);
         });
+    }
+
+    /// The report of etcd has no name and no leader.
+    private static boolean lacksLeader(MemberReport report) {
+        return report.getName().isEmpty() ? report.getEtcdWithoutLeader() : report.getLeader() == 0;
     }
 
     private CompletableFuture<Candidate> confirm(Candidate candidate) {

@@ -51,7 +51,12 @@ final class Planner {
 
     private void waitForQuorum() {
         int voters = cluster.voters().size();
-        var reason = voters == 0 || cluster.failureTolerance() >= 0
+        // Members that have restarted serve only after an election.
+        int running = cluster.where(member -> member.isVoter()
+                        && member.report() != null
+                        && !member.report().getDiverged())
+                .size();
+        var reason = voters == 0 || (cluster.leader() == 0 && running >= Observation.quorum(voters))
                 ? "waiting for a leader"
                 : "waiting for a quorum of " + Observation.quorum(voters) + " of the " + voters + " voters; "
                         + cluster.voters().stream()
@@ -59,8 +64,10 @@ final class Planner {
                                 .map(voter ->
                                         voter + " is " + voter.health().name().toLowerCase(Locale.ROOT))
                                 .collect(Collectors.joining(", "))
-                        + ". Start them with their data. If that is lost, start one surviving member once with"
-                        + " --force-new-cluster; 'ceteractl cluster doctor --data-dir' chooses it";
+                        + (running >= Observation.quorum(voters)
+                                ? ""
+                                : ". Start them with their data. If that is lost, start one surviving member once"
+                                        + " with --force-new-cluster; 'ceteractl cluster doctor --data-dir' chooses it");
         waits.add(reason);
         cluster.candidates().forEach(candidate -> respond(candidate, reason));
     }

@@ -520,8 +520,13 @@ public final class Engine implements RaftReceiver {
         return raft.firstIndex();
     }
 
+    /// Returns whether this process has published its attributes, and may therefore serve clients.
+    public boolean isPublished() {
+        return backgroundTasks.isPublished();
+    }
+
     /// Returns whether writes are rejected at once. While the backend is behind but has disk space, they are delayed.
-    private boolean isBehind() {
+    public boolean isBehind() {
         return (isDiskFull() && backendIsBehind()) || status().commit() - appliedIndex() > MAX_APPLY_GAP;
     }
 

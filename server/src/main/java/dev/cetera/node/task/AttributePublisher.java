@@ -82,6 +82,10 @@ final class AttributePublisher {
         this.published = published;
     }
 
+    boolean isPublished() {
+        return isPublished;
+    }
+
     void publishIfNeeded() {
         if (isPublished
                 || status.get().leader() == 0

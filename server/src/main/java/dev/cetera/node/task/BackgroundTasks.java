@@ -104,6 +104,10 @@ public final class BackgroundTasks {
         return leaderForwarder;
     }
 
+    public boolean isPublished() {
+        return attributePublisher.isPublished();
+    }
+
     public NoLeaderNotifier leaderLoss() {
         return noLeaderNotifier;
     }

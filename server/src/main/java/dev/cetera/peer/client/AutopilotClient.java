@@ -54,6 +54,7 @@ final class AutopilotClient {
         long quota = metrics.value("etcd_server_quota_backend_bytes").orElse(0);
         return report.setAppliedIndex(
                         metrics.value("etcd_server_proposals_applied_total").orElse(0))
+                .setEtcdWithoutLeader(metrics.value("etcd_server_has_leader").orElse(1) == 0)
                 .setBackendBytes(
                         metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(Long.MAX_VALUE))
                 .setQuotaBytes(quota < 0 ? Long.MAX_VALUE : quota);

@@ -104,6 +104,19 @@ class PlannerTest {
     }
 
     @Test
+    void aMemberThatDoesNotServeIsNeitherPromotedNorToleratedAsAFailure() {
+        for (var idle : List.of(
+                member(3, false, report().setStarting(true), 0),
+                member(3, false, report().setStalled(true), 0),
+                new ObservedMember(voter(3).member(), report().build(), -1, true))) {
+            members.set(2, idle);
+            assertThat(observation().failureTolerance()).isZero();
+        }
+        members.set(2, member(3, true, report().setStarting(true), 0));
+        assertThat(plan().step()).isNull();
+    }
+
+    @Test
     void aCandidateMustRespondAtItsUrl() {
         candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true, true));
 
