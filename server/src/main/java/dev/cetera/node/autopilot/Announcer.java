@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Makes the cluster known at the peer URLs of its former members. Raft no longer dials them, so one that starts empty
-/// would otherwise bootstrap a second cluster.
+/// Makes the cluster known at the peer URLs of its former members and of `--join`. Raft does not dial them, so a
+/// member that starts empty there would otherwise bootstrap a second cluster.
 ///
 /// [#tick] is confined to one thread; the requests complete on any.
 final class Announcer {
@@ -45,16 +45,16 @@ final class Announcer {
     }
 
     private boolean isFormer(KnownMember known) {
-        return !known.getName().isEmpty()
-                && engine.membership().members().stream()
-                        .noneMatch(member -> member.peerUrls().contains(known.getPeerURL()));
+        return engine.membership().members().stream()
+                .noneMatch(member -> member.peerUrls().contains(known.getPeerURL()));
     }
 
-    /// Returns whether the process at a URL waits to start, and its flags name a member of this cluster.
+    /// Returns whether the process at a URL waits to start, and may be a member of this cluster.
     private static boolean isRelated(MemberReport report, String url, ClusterHistory history) {
         return report.getState() != MemberReport.State.RUNNING
                 && !history.contradicts(report.getTokenHashesList())
-                && (history.knows(report.getName(), List.of(url))
+                && (history.knowsOnlyAsJoinUrl(List.of(url))
+                        || history.knows(report.getName(), List.of(url))
                         || history.overlaps(ClusterHistory.ofInitialCluster(report.getInitialCluster())));
     }
 }

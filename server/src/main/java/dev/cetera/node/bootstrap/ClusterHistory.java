@@ -114,6 +114,16 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
         return urls.stream().anyMatch(url -> indexOf(members, name, url) >= 0);
     }
 
+    /// Returns whether one of these URLs is in a member's `--join`, and no name is known for it, as after a restore.
+    public boolean knowsOnlyAsJoinUrl(List<String> urls) {
+        var entries = members.stream()
+                .filter(known -> urls.contains(known.getPeerURL()))
+                .toList();
+        return !entries.isEmpty()
+                && entries.stream()
+                        .allMatch(known -> known.getID() == 0 && known.getName().isEmpty());
+    }
+
     /// Returns whether the two have a member with the same name and URL.
     public boolean overlaps(ClusterHistory other) {
         return other.members.stream().anyMatch(known -> knows(known.getName(), List.of(known.getPeerURL())));

@@ -140,7 +140,9 @@ record ClusterIdentity(
         boolean knowsThis = history.knows(name, peerUrls)
                 || (!mayBootstrap && members.stream().anyMatch(this::isAddedForThis));
         if (known.isEmpty() && !knowsThis) {
-            return new Match(Kind.FOREIGN, "which has had no member of --initial-cluster");
+            return history.knowsOnlyAsJoinUrl(peerUrls)
+                    ? uncertain("which has this member's URL in a --join")
+                    : new Match(Kind.FOREIGN, "which has had no member of --initial-cluster");
         }
         boolean knowsFormerMembers = cluster.stream().anyMatch(Contact::reportsHistory);
         if (!mayBootstrap) {

@@ -86,6 +86,15 @@ class ClusterIdentityTest {
     }
 
     @Test
+    void aCallerThatKnowsTheUrlOnlyFromItsJoinFlagPreventsABootstrap() throws Exception {
+        members.removeLast();
+        formerMembers = "=C";
+        assertThat(match("test", "test=C")).isEqualTo(UNCERTAIN);
+        formerMembers = "=C,c=C";
+        assertThat(match("test", "test=C")).isEqualTo(FOREIGN);
+    }
+
+    @Test
     void differentTokensMeanDifferentClusters() throws Exception {
         token = token("test");
         assertThat(match("c", "a=A,b=B,c=C"))
