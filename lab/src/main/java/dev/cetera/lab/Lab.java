@@ -7,6 +7,7 @@ import dev.cetera.lab.fuzz.FuzzCommand;
 import dev.cetera.lab.load.BackupLag;
 import dev.cetera.lab.load.Bench;
 import dev.cetera.lab.load.Capacity;
+import dev.cetera.lab.load.CatchUp;
 import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Idle;
 import dev.cetera.lab.load.Pauses;
@@ -29,6 +30,7 @@ import picocli.CommandLine.Command;
             Bench.class,
             CampaignCommand.class,
             Capacity.class,
+            CatchUp.class,
             CompareCommand.class,
             DifferentialCommand.class,
             Footprint.class,

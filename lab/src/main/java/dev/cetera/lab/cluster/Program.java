@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// A server program that accepts etcd's flags.
 ///
@@ -142,6 +143,13 @@ public record Program(String name, List<String> command, Map<String, String> env
         var all = new HashMap<>(environment);
         all.putAll(more);
         return new Program(name, command, all);
+    }
+
+    /// Returns a copy with a maximum heap such as `512m`, or this program for null. Go etcd ignores the setting.
+    public Program withHeap(@Nullable String heap) {
+        String variable = "CETERA_JAVA_OPTS";
+        String options = environment.getOrDefault(variable, Objects.requireNonNullElse(System.getenv(variable), ""));
+        return heap == null ? this : with(Map.of(variable, options + " -Xmx" + heap));
     }
 
     /// Returns a copy that passes additional flags at every start.

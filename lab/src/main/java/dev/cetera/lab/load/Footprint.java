@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         usageHelpWidth = 110,
         description = "Fills one member with keys and measures its startup time, memory and disk use, and the cost of"
-                + " requests, compaction, defragmentation and a new member.",
+                + " requests, compaction and defragmentation.",
         mixinStandardHelpOptions = true)
 public final class Footprint implements Callable<Integer> {
     @Spec
@@ -51,7 +51,9 @@ public final class Footprint implements Callable<Integer> {
         var table = new FigureTable();
         for (Program program : serverOptions.programs()) {
             serverOptions.fresh(
-                    1, cluster -> new FootprintRun(options, dataset, options.withHeap(program), cluster, table).run());
+                    1,
+                    cluster ->
+                            new FootprintRun(options, dataset, program.withHeap(options.heap), cluster, table).run());
         }
         commandLine.getOut().print(table.text());
         commandLine.getOut().flush();

@@ -1,10 +1,7 @@
 package dev.cetera.lab.load;
 
-import dev.cetera.lab.cluster.Program;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -25,17 +22,13 @@ final class FootprintOptions {
         /// The latency of small requests beside background work, a large compaction and a defragmentation.
         PAUSES,
         /// A start after `kill -9` under writes.
-        KILL,
-        /// The catch-up of a new member.
-        JOIN;
+        KILL;
 
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
-
-    private static final String JAVA_OPTIONS = "CETERA_JAVA_OPTS";
 
     @Option(
             names = "--key-layout",
@@ -57,7 +50,8 @@ final class FootprintOptions {
             names = "--heap",
             paramLabel = "SIZE",
             description = "Maximum heap of each Cetera member, such as 512m (default: the JVM's).")
-    private @Nullable String heap;
+    @Nullable
+    String heap;
 
     @Option(names = "--quota", paramLabel = "BYTES", description = "Backend quota (default: 64 GiB).")
     long quotaBytes = 64L << 30;
@@ -103,14 +97,4 @@ final class FootprintOptions {
             description = "Delay before measuring memory, for garbage collection and page write-back (default:"
                     + " ${DEFAULT-VALUE}).")
     double settle = 5;
-
-    /// Returns `program` with the selected heap. Go etcd ignores the variable that sets it.
-    Program withHeap(Program program) {
-        if (heap == null) {
-            return program;
-        }
-        String inherited = Objects.requireNonNullElse(System.getenv(JAVA_OPTIONS), "");
-        return program.with(
-                Map.of(JAVA_OPTIONS, program.environment().getOrDefault(JAVA_OPTIONS, inherited) + " -Xmx" + heap));
-    }
 }

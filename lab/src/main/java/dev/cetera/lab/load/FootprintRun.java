@@ -36,7 +36,6 @@ final class FootprintRun {
     private final Dataset dataset;
     private final Settings settings;
     private final Program program;
-    private final Cluster cluster;
     private final Member member;
     private final FigureTable table;
     private final Progress progress = Progress.onStandardError();
@@ -49,7 +48,6 @@ final class FootprintRun {
         this.dataset = dataset;
         this.settings = dataset.settings();
         this.program = program;
-        this.cluster = cluster;
         this.member = cluster.member(0);
         this.table = table;
     }
@@ -81,7 +79,6 @@ final class FootprintRun {
             case SOCKETS -> sockets();
             case PAUSES -> pauses();
             case KILL -> kill();
-            case JOIN -> join();
         }
     }
 
@@ -227,17 +224,6 @@ final class FootprintRun {
             }
         }
         add("start after a kill, s", startWithKeys());
-    }
-
-    /// Adds a voter, because cluster version 3.3 has no learners. The time may therefore include an election.
-    private void join() throws IOException, InterruptedException {
-        long revision = cluster.status(member).getHeader().getRevision();
-        Member added = cluster.add("m2", member);
-        var read = dataset.get(0).toBuilder().setSerializable(true).build();
-        add(
-                "catch-up of a new member, s",
-                start(added, read, response -> response.getHeader().getRevision() >= revision));
-        addSettledMemory("of the new member", added);
     }
 
     // Actions

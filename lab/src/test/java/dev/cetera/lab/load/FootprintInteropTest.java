@@ -44,7 +44,7 @@ class FootprintInteropTest {
                 dir,
                 "--key-layout=kubernetes",
                 "--heap=256m",
-                "--phases=requests,compaction,pauses,join",
+                "--phases=requests,compaction,pauses",
                 "--requests=1000",
                 "--rounds=1");
         assertThat(figures)
@@ -54,8 +54,7 @@ class FootprintInteropTest {
                         "compaction of 1,000 overwrites, s",
                         "processor above idle, s",
                         "large compaction: longest put, ms",
-                        "defragmentation: longest get, ms",
-                        "catch-up of a new member, s")
+                        "defragmentation: longest get, ms")
                 .doesNotContainKeys("start with the keys, s", "start after a kill, s");
     }
 

@@ -1,0 +1,201 @@
+package dev.cetera.lab.load;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.load.CatchUpOptions.Phase;
+import dev.cetera.lab.load.UnaryLoad.Request;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+
+/// The phases of [CatchUp] for one server. The second member is a learner, so that writes continue while it is behind.
+/// Each figure is printed when it is measured. Confined to one thread.
+final class CatchUpRun {
+    private static final int CLIENTS = 200;
+    private static final int CONNECTIONS = 10;
+
+    /// The number of kills after which a start counts as making no progress.
+    private static final int MAX_KILLS = 30;
+
+    private final CatchUpOptions options;
+    private final FilledStore store;
+    private final Dataset dataset;
+    private final Program program;
+    private final Cluster cluster;
+    private final Member leader;
+    private final FigureTable table;
+    private final Progress progress = Progress.onStandardError();
+
+    CatchUpRun(CatchUpOptions options, FilledStore store, Program program, Cluster cluster, FigureTable table) {
+        this.options = options;
+        this.store = store;
+        this.dataset = store.dataset();
+        this.program = program;
+        this.cluster = cluster;
+        this.leader = cluster.member(0);
+        this.table = table;
+    }
+
+    /// Runs the selected phases.
+    ///
+    /// @param successor the program that takes over this server's directory, or null for none
+    void run(@Nullable Program successor) throws IOException, InterruptedException {
+        boolean joins = options.has(Phase.JOIN) || options.has(Phase.RETURN);
+        store.copyTo(leader.dataDir());
+        double ownStart = start(program);
+        if (successor != null && options.has(Phase.START)) {
+            leader.terminate();
+            add(successor, "first start on etcd's directory, s", start(successor));
+            add(program, "first start on etcd's directory, s", ownStart);
+            leader.terminate();
+            if (joins || options.has(Phase.KILLED)) {
+                var _ = start(program);
+            }
+        }
+        if (joins) {
+            catchUpUnderWrites();
+        }
+        if (successor != null && options.has(Phase.KILLED)) {
+            leader.terminate();
+            startWithKills(successor);
+        }
+    }
+
+    private double start(Program starting) throws IOException, InterruptedException {
+        return FirstRead.seconds(leader, () -> leader.launch(starting, FilledStore.QUOTA_FLAG), lastKey(), response -> {
+            if (response.getKvsCount() != 1) {
+                throw new IllegalStateException("the last key is missing after a start");
+            }
+            return true;
+        });
+    }
+
+    private RangeRequest lastKey() {
+        return dataset.get(dataset.settings().keys() - 1);
+    }
+
+    private void startWithKills(Program starting) throws IOException, InterruptedException {
+        long begin = System.nanoTime();
+        int kills = 0;
+        while (!servesBeforeKill(starting)) {
+            if (++kills == MAX_KILLS) {
+                throw new IOException("no start finished in " + kills + " attempts:\n" + leader.logTail());
+            }
+        }
+        add(starting, "first start with kills, s", (System.nanoTime() - begin) / 1e9);
+        add(starting, "  kills", kills);
+    }
+
+    private boolean servesBeforeKill(Program starting) throws IOException, InterruptedException {
+        leader.launch(starting, FilledStore.QUOTA_FLAG);
+        var process = ProcessHandle.of(leader.pid()).orElseThrow();
+        var due = new CompletableFuture<Boolean>()
+                .completeOnTimeout(true, Math.round(options.killEvery * 1000), TimeUnit.MILLISECONDS);
+        var _ = due.thenRun(process::destroyForcibly);
+        try {
+            var _ = FirstRead.seconds(leader, () -> {}, lastKey(), response -> response.getKvsCount() == 1);
+            return true;
+        } catch (IOException exited) {
+            if (!due.isDone()) {
+                throw exited;
+            }
+            return false;
+        } finally {
+            due.cancel(false);
+        }
+    }
+
+    private void catchUpUnderWrites() throws IOException, InterruptedException {
+        // The store was filled by a member on another port.
+        var update = MemberUpdateRequest.newBuilder()
+                .setID(cluster.status(leader).getHeader().getMemberId())
+                .addPeerURLs(leader.peerUrl());
+        var _ = cluster.direct(leader).cluster(Duration.ofSeconds(30)).memberUpdate(update.build());
+        Member learner = cluster.addLearner("m2", leader);
+        learner.releasePorts();
+        var value = ByteString.copyFrom(new byte[options.writeSize]);
+        try (var scheduler = Meter.timer();
+                var connections = new Connections(List.of(leader.endpoint()), CONNECTIONS)) {
+            var meter = new Meter(Long.MAX_VALUE, scheduler);
+            try {
+                var settings = dataset.settings().withClients(CLIENTS).withRate(putsPerSecond());
+                new UnaryLoad(settings, connections, meter, random -> {
+                            var put = dataset.put(random.nextInt(settings.keys())).toBuilder();
+                            return new Request(
+                                    RawMethods.PUT, put.setValue(value).build().toByteArray(), 1);
+                        })
+                        .start();
+                Stopwatch.pass(options.warmUp * 2 / 3);
+                meter.reset();
+                Stopwatch.pass(options.warmUp / 3);
+                add(program, "put p99 before the join, ms", meter.interval().getValueAtPercentile(99) / 1e6);
+                catchUp("join", learner, meter);
+                if (options.has(Phase.RETURN)) {
+                    learner.kill();
+                    Stopwatch.pass(options.absence);
+                    catchUp("return", learner, meter);
+                }
+            } finally {
+                meter.stop();
+                scheduler.shutdownNow();
+                learner.close();
+            }
+        }
+    }
+
+    /// Starts the learner, and waits until it is less than one second of writes behind the leader.
+    private void catchUp(String title, Member learner, Meter meter) throws IOException, InterruptedException {
+        long snapshotsBefore = snapshotsSent();
+        double cpuBefore = cpuSeconds(leader);
+        meter.reset();
+        double seconds = FirstRead.seconds(
+                learner,
+                () -> learner.launch(program, FilledStore.QUOTA_FLAG),
+                lastKey().toBuilder().setSerializable(true).build(),
+                response -> response.getKvsCount() == 1
+                        && response.getHeader().getRevision() + putsPerSecond()
+                                > cluster.status(leader).getHeader().getRevision());
+        Histogram puts = meter.interval();
+        add(program, title + ", s", seconds);
+        add(program, title + ": snapshots", (double) (snapshotsSent() - snapshotsBefore));
+        add(program, title + ": written, MB/s", puts.getTotalCount() * 1e-6 * options.writeSize / seconds);
+        add(program, title + ": put p99, ms", puts.getValueAtPercentile(99) / 1e6);
+        add(program, title + ": longest put, ms", puts.getMaxValue() / 1e6);
+        add(program, title + ": CPU time of the leader, s", cpuSeconds(leader) - cpuBefore);
+        add(program, title + ": CPU time of the learner, s", cpuSeconds(learner));
+        if (!meter.errors().isEmpty()) {
+            progress.println("  " + program.name() + " " + title + ": puts failed: " + meter.errors());
+        }
+    }
+
+    private int putsPerSecond() {
+        return options.writeRate / options.writeSize;
+    }
+
+    private long snapshotsSent() throws IOException, InterruptedException {
+        return leader.get("/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.startsWith("etcd_network_snapshot_send_success{"))
+                .mapToLong(line -> Math.round(Double.parseDouble(line.substring(line.lastIndexOf(' ')))))
+                .sum();
+    }
+
+    private static double cpuSeconds(Member member) throws IOException {
+        return ProcessFigures.of(member.pid()).cpuNanos() / 1e9;
+    }
+
+    private void add(Program measured, String title, double value) {
+        table.add(measured.name(), title, value);
+        progress.println(String.format(Locale.ROOT, "  %s %s: %.2f", measured.name(), title.strip(), value));
+    }
+}
