@@ -18,6 +18,7 @@ import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
+import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.testkit.Await;
 import io.grpc.InternalChannelz;
 import io.grpc.ServerServiceDefinition;
@@ -149,6 +150,17 @@ final class MainTest {
         @Override
         public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
             throw new IOException("no");
+        }
+
+        @Override
+        public Resumption resumption(TransferManifest manifest) {
+            return new Resumption.From(0);
+        }
+
+        @Override
+        public SnapshotSink resumeSnapshot(Message.InstallSnapshot message, TransferManifest manifest, long offset)
+                throws IOException {
+            return receiveSnapshot(message);
         }
 
         @Override

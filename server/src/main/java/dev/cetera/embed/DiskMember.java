@@ -18,6 +18,7 @@ import dev.cetera.node.RemovedException;
 import dev.cetera.node.bootstrap.FirstStart;
 import dev.cetera.node.bootstrap.StartRelease;
 import dev.cetera.node.runtime.MemberRuntime;
+import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftReceiver;
@@ -64,7 +65,19 @@ final class DiskMember implements NodeFactory.Running {
 
     static DiskMember start(Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
             throws IOException {
+        return start(config, metrics, peerAccess, end, new CatchUpProgress(TimeSource.system()));
+    }
+
+    /// Starts a member whose progress the caller can observe before this method returns.
+    static DiskMember start(
+            Config config,
+            Metrics metrics,
+            NodeFactory.PeerAccess peerAccess,
+            Consumer<Throwable> end,
+            CatchUpProgress catchUp)
+            throws IOException {
         var nodeMetrics = new PrometheusNodeMetrics(metrics);
+        nodeMetrics.follow(catchUp);
         var feed = new WatchFeed();
         var listeners = new CopyOnWriteArrayList<ChangeListener>(List.of(feed));
         var changed = new ChangeListener() {
@@ -90,6 +103,7 @@ final class DiskMember implements NodeFactory.Running {
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withMeters(nodeMetrics)
+                .withCatchUp(catchUp)
                 .withBeforePublished(peerAccess.acceptClients())
                 .withRemoved(() -> end.accept(new RemovedException()));
         var settings = memberConfig(config);

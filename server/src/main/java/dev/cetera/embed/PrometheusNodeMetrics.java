@@ -10,13 +10,16 @@ import dev.cetera.mvcc.Store;
 import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.runtime.MemberRuntime;
 import dev.cetera.node.spi.AutopilotAction;
+import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.rpc.watch.WatchLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// Exports a member's events and state as Prometheus metrics. Thread-safe.
 record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
@@ -76,6 +79,20 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
                 watches.turns().counters()::watcherBytes,
                 watch::watcherRefusals);
         metrics.memory.follow("events", watch.eventLimitBytes(), watch::eventBytes, watch::evictions);
+    }
+
+    /// Exports how far the member has caught up.
+    void follow(CatchUpProgress progress) {
+        Supplier<Optional<CatchUpProgress.State>> state = () -> Optional.ofNullable(progress.current());
+        metrics.catchUp.progress.follow(
+                () -> state.get().map(CatchUpProgress.State::fraction).orElse(1.0));
+        metrics.catchUp.remainingSeconds.follow(
+                () -> state.get().map(CatchUpProgress.State::secondsLeft).orElse(0L));
+        for (var phase : CatchUpProgress.Phase.values()) {
+            metrics.catchUp.followPhase(
+                    phase.label(),
+                    () -> state.get().filter(now -> now.phase() == phase).isPresent() ? 1 : 0);
+        }
     }
 
     /// Returns the number of keys, which the index provides without a scan.

@@ -14,6 +14,7 @@ public final class Metrics {
     public final Mvcc mvcc = new Mvcc(registry);
     public final PeerMetrics peers = new PeerMetrics(registry);
     public final LearnerMetrics learners = new LearnerMetrics(registry);
+    public final CatchUpMetrics catchUp = new CatchUpMetrics(registry);
     public final MemoryMetrics memory = new MemoryMetrics(registry);
     public final ProbeMetrics probes = new ProbeMetrics(registry);
     public final RequestMetrics requests = new RequestMetrics(registry);

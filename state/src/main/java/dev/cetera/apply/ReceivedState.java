@@ -13,6 +13,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Replacement;
 import dev.cetera.schema.Revision;
 import dev.cetera.v2.V2FormatException;
@@ -21,10 +22,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.DoubleConsumer;
 
 /// The state in a database received from another member. It is validated before the snapshot is accepted, and loaded
 /// into memory when it replaces the local state.
 public final class ReceivedState {
+    /// The estimated share of a validation that checks the pages, before the records.
+    private static final double STRUCTURE_SHARE = 0.4;
+
+    private static final long REPORT_BYTES = 16 << 20;
+
     private final LoadedIndex loadedIndex;
     private final List<byte[]> alarms;
     private final AuthStore.Loaded auth;
@@ -79,8 +86,10 @@ public final class ReceivedState {
     ///
     /// @param path the database file, which must not be open for writing
     /// @param snapshot the raft snapshot received with the database
+    /// @param progress receives the finished fraction
     /// @throws IOException if this member could not continue from that state; the message gives the reason
-    public static void check(Disk disk, Path path, Snapshot snapshot) throws IOException {
+    public static void check(Disk disk, Path path, Snapshot snapshot, DoubleConsumer progress) throws IOException {
+        progress.accept(0);
         try (var dbSnapshot = dev.cetera.schema.Snapshot.of(disk, path)) {
             var errors = dbSnapshot.check();
             if (!errors.isEmpty()) {
@@ -88,6 +97,7 @@ public final class ReceivedState {
                         path, -1, errors.size() + " errors in the database; first error: " + errors.getFirst());
             }
             checkBuckets(dbSnapshot, path);
+            checkRecords(dbSnapshot, read -> progress.accept(STRUCTURE_SHARE + (1 - STRUCTURE_SHARE) * read));
             long index = snapshot.meta().index();
             if (Long.compareUnsigned(dbSnapshot.consistentIndex(), index) < 0) {
                 throw new IOException("the database's consistent index is " + dbSnapshot.consistentIndex()
@@ -114,18 +124,41 @@ public final class ReceivedState {
         for (var metaKey : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
             dbSnapshot.compaction(metaKey);
         }
-        var cursor = dbSnapshot.cursor(Bucket.KEY);
-        for (var more = cursor.first(); more; more = cursor.next()) {
-            if (!Revision.isKey(cursor.key()) || !KeyValue.of(cursor.value()).isSound()) {
-                throw new CorruptionException(path, -1, "invalid key-value record in bucket key");
-            }
-        }
         try {
             Lessor.check(leases(dbSnapshot));
             Alarms.restore(keys(dbSnapshot, Bucket.ALARM));
             var _ = AuthStore.read(AuthRows.of(dbSnapshot));
         } catch (InvalidProtocolBufferException malformed) {
             throw unreadable(path, malformed);
+        }
+    }
+
+    /// Compares the records with the sender's checksums. Those cover only well-formed records, so the records are
+    /// decoded only if there are none.
+    private static void checkRecords(dev.cetera.schema.Snapshot dbSnapshot, DoubleConsumer progress)
+            throws IOException {
+        var annotation = dbSnapshot.annotation();
+        double size = (double) dbSnapshot.size();
+        if (annotation != null && annotation.hasRecordSums()) {
+            var check = new RecordCheck(dbSnapshot);
+            for (long bytes = REPORT_BYTES; bytes < dbSnapshot.size(); bytes += REPORT_BYTES) {
+                check.scanTo(bytes);
+                progress.accept(bytes / size);
+            }
+            check.finish();
+            return;
+        }
+        var cursor = dbSnapshot.cursor(Bucket.KEY);
+        for (long bytes = 0, reported = 0; cursor.next(); ) {
+            var record = cursor.value();
+            if (!Revision.isKey(cursor.key()) || !KeyValue.of(record).isSound()) {
+                throw dbSnapshot.corrupt("invalid key-value record in bucket key");
+            }
+            bytes += record.length;
+            if (bytes - reported >= REPORT_BYTES) {
+                reported = bytes;
+                progress.accept(bytes / size);
+            }
         }
     }
 

@@ -33,6 +33,10 @@ record Checkpoint(long revision, long purgedRevision, long irregularRevision, lo
     /// The number of a run's file, and the checksum of its footer.
     record RunId(long number, int checksum) {}
 
+    Checkpoint withFiles(List<RunId> others) {
+        return new Checkpoint(revision, purgedRevision, irregularRevision, obsolete, List.copyOf(others));
+    }
+
     ByteString encode() {
         var out = ByteBuffer.allocate(HEADER_BYTES + files.size() * RUN_BYTES).put(VERSION);
         out.putLong(revision).putLong(purgedRevision).putLong(irregularRevision).putLong(obsolete);

@@ -60,10 +60,13 @@ public final class IndexDirectory {
     /// Opens a run, or returns null if its file is missing, damaged at its end, or not the one named.
     @Nullable
     Run open(Checkpoint.RunId id, OpenMode mode) throws IOException {
-        if (!disk.exists(file(id.number()))) {
-            return null;
-        }
-        var file = disk.open(file(id.number()), mode);
+        return disk.exists(file(id.number())) ? open(file(id.number()), id, mode) : null;
+    }
+
+    /// Like [#open(Checkpoint.RunId,OpenMode)], for an existing file anywhere.
+    @Nullable
+    Run open(Path location, Checkpoint.RunId id, OpenMode mode) throws IOException {
+        var file = disk.open(location, mode);
         Run run = null;
         try {
             var bytes = new byte[Footer.BYTES];
@@ -178,14 +181,25 @@ public final class IndexDirectory {
         }
     }
 
-    NewRun create() throws IOException {
+    /// Returns an unused number for a file, and creates the directory if necessary.
+    long nextNumber() throws IOException {
         // The directory may exist without being durable, after a full disk or a kill.
         if (!durable) {
             disk.createDirectories(path);
             disk.syncDirectory(path.resolveSibling(""));
             durable = true;
         }
-        long number = nextNumber.getAndIncrement();
+        return nextNumber.getAndIncrement();
+    }
+
+    /// Makes a synced file the run with an unused number, durably.
+    void moveIn(Path from, long number) throws IOException {
+        disk.rename(from, file(number));
+        disk.syncDirectory(path);
+    }
+
+    NewRun create() throws IOException {
+        long number = nextNumber();
         return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW));
     }
 

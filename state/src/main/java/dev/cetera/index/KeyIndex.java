@@ -103,6 +103,11 @@ public final class KeyIndex {
         return open(directory, checkpoint, OpenMode.READ, Long.MAX_VALUE);
     }
 
+    /// Opens files that were verified already, and leaves all others.
+    static @Nullable KeyIndex openBeside(IndexDirectory directory, ByteString checkpoint) throws IOException {
+        return open(directory, checkpoint, OpenMode.WRITE, 0);
+    }
+
     private static @Nullable KeyIndex open(IndexDirectory directory, ByteString bytes, OpenMode mode, long verified)
             throws IOException {
         var checkpoint = Checkpoint.decode(bytes);

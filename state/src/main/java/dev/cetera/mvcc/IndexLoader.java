@@ -55,6 +55,12 @@ final class IndexLoader {
         }
     }
 
+    /// Completes the index that another member has sent with its file.
+    static LoadedIndex ofSent(Snapshot file, KeyIndex index, IndexDirectory directory, IndexSettings settings)
+            throws IOException {
+        return new IndexLoader(file, file.verifyRows(), directory, settings).update(index);
+    }
+
     /// Builds an index for a file from another member, beside the current one.
     static LoadedIndex ofReceived(Snapshot file, IndexDirectory directory, IndexSettings settings) throws IOException {
         return new IndexLoader(file, file.verifyRows(), directory, settings).rebuild("a snapshot was received");

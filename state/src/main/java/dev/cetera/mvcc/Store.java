@@ -2,10 +2,12 @@ package dev.cetera.mvcc;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.disk.DiskFullException;
+import dev.cetera.index.IncomingRuns;
 import dev.cetera.index.IndexDirectory;
 import dev.cetera.index.IndexMaintenance;
 import dev.cetera.index.KeyIndex;
 import dev.cetera.index.KeyVersion;
+import dev.cetera.index.OutgoingRuns;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
@@ -41,6 +43,7 @@ public final class Store implements Closeable {
     private final IndexDirectory directory;
     private final IndexSettings settings;
     private final RecordVerifier verifier;
+    private final IncomingRuns incomingRuns;
 
     /// The indexes of replaced backend files, whose files [#maintain] deletes.
     private final Queue<IndexMaintenance> replaced = new ConcurrentLinkedQueue<>();
@@ -68,6 +71,7 @@ public final class Store implements Closeable {
         this.directory = directory;
         this.settings = settings;
         this.verifier = new RecordVerifier(backend.path());
+        this.incomingRuns = new IncomingRuns(directory);
         this.index = attach(loaded);
         view = new View(this, index.snapshot(), tail.slice(), loaded.revision, loaded.finishedCompaction);
     }
@@ -136,8 +140,13 @@ public final class Store implements Closeable {
         return new Outcome.Done<>(accept(revision, hasher));
     }
 
-    /// Builds the index of a file that is about to replace the backend.
+    /// Returns the index of a file that is about to replace the backend: the one that was sent with it, or a new one.
     public LoadedIndex index(Snapshot received) throws IOException {
+        var annotation = received.annotation();
+        var sent = annotation == null ? null : incomingRuns.take(annotation.checkpoint());
+        if (sent != null) {
+            return IndexLoader.ofSent(received, sent, directory, settings);
+        }
         return IndexLoader.ofReceived(received, directory, settings);
     }
 
@@ -283,6 +292,17 @@ public final class Store implements Closeable {
     }
 
     // Thread-safe methods
+
+    /// Returns the destination of index files that other members send.
+    public IncomingRuns incomingRuns() {
+        return incomingRuns;
+    }
+
+    /// Retains the index files that a snapshot of the backend names. Returns null if the index has moved on.
+    public @Nullable OutgoingRuns outgoingRuns(Snapshot file) {
+        var annotation = file.annotation();
+        return annotation == null ? null : OutgoingRuns.retain(index.maintenance(), annotation.checkpoint());
+    }
 
     /// See [KeyIndex#heapBytes].
     public long indexBytes() {

@@ -7,6 +7,7 @@ import dev.cetera.disk.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// A backend file received from another member, which will replace the local one ([Backend#replaceBy]). It can be read
 /// beforehand, so that in-memory state can be rebuilt before the swap. Not thread-safe.
@@ -33,6 +34,19 @@ public final class Replacement implements Closeable {
         } catch (IOException | RuntimeException e) {
             bolt.close();
             throw e;
+        }
+    }
+
+    /// Commits another annotation to a file that is not open.
+    ///
+    /// @param annotation null to remove it, so that the key index is rebuilt
+    public static void annotate(Disk disk, Path path, @Nullable Annotation annotation) throws IOException {
+        try (var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS);
+                var tx = bolt.write()) {
+            if (annotation != null) {
+                tx.annotate(annotation.encode());
+            }
+            tx.commit();
         }
     }
 

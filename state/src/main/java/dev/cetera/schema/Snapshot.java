@@ -192,6 +192,13 @@ public final class Snapshot implements Closeable {
         return tx.readCopy(position, into, offset, length);
     }
 
+    /// Like [#readCopy(long,byte\[\],int,int)], into the remaining space of a buffer.
+    ///
+    /// @param annotated whether the copy keeps the [#annotation], for a receiver that also gets the key index
+    public int readCopy(long position, ByteBuffer into, boolean annotated) {
+        return tx.readCopy(position, into, annotated);
+    }
+
     @Override
     public void close() {
         tx.close();

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.cetera.disk.CorruptionException;
 import java.io.Closeable;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -132,29 +131,42 @@ public final class ReadTx implements Tx, Closeable {
     ///
     /// @return the number of bytes read, which is `length` unless the copy ends first, or -1 at the end
     public int readCopy(long position, byte[] into, int offset, int length) {
+        return readCopy(position, ByteBuffer.wrap(into, offset, length), false);
+    }
+
+    /// Like [#readCopy(long,byte\[\],int,int)], into the remaining space of a buffer. Free pages may differ between two
+    /// reads.
+    ///
+    /// @param annotated whether the copy keeps the commit's annotation and page map
+    public int readCopy(long position, ByteBuffer into, boolean annotated) {
         checkOpen();
         if (position >= size()) {
             return -1;
         }
-        int wanted = (int) Math.min(length, size() - position);
+        int wanted = (int) Math.min(into.remaining(), size() - position);
         int done = 0;
         long metaBytes = Pages.FIRST * version.meta().pageSize();
         if (position < metaBytes) {
             done = (int) Math.min(wanted, metaBytes - position);
-            metaPages().get((int) position, into, offset, done);
+            into.put(metaPages(annotated).slice((int) position, done));
         }
-        MemorySegment.copy(
-                version.pages().map(), ValueLayout.JAVA_BYTE, position + done, into, offset + done, wanted - done);
+        MemorySegment.copy(version.pages().map(), position + done, MemorySegment.ofBuffer(into), 0, wanted - done);
+        into.position(into.position() + wanted - done);
         return wanted;
     }
 
     /// Returns the meta pages of a copy. Page 0 holds the current meta, and page 1 the same with a lower txid.
-    private ByteBuffer metaPages() {
+    private ByteBuffer metaPages(boolean annotated) {
         var meta = version.meta();
         var both = ByteBuffer.allocate(2 * meta.pageSize());
-        meta.forCopy(meta.txid()).encode(both, 0);
+        (annotated ? meta : meta.forCopy(meta.txid())).encode(both, 0);
         meta.forCopy(meta.txid() - 1).encode(both.slice(meta.pageSize(), meta.pageSize()), 1);
         return both;
+    }
+
+    /// Returns the size of the copy that begins with these bytes, or 0 if they hold no meta.
+    public static long sizeOfCopy(ByteBuffer head) {
+        return Meta.decode(head.slice(), 0) instanceof Meta.Decoded.Valid(var meta) ? meta.bytes() : 0;
     }
 
     @Override

@@ -85,6 +85,17 @@ public final class IncomingDatabase implements Closeable {
         check.of(temporary);
     }
 
+    /// Takes a durable and verified file as the contents, instead of [#write] and [#complete].
+    ///
+    /// @return its temporary path, under which the caller may modify it: no transfer resumes with that name
+    public Path adopt(Path verified) throws IOException {
+        fileOpen = false;
+        file.close();
+        disk.rename(verified, temporary);
+        disk.syncDirectory(dir);
+        return temporary;
+    }
+
     /// Renames the completed file to its final name, or keeps an existing file of that name, which is equivalent.
     /// On return, the file and its directory entry are durable.
     public void publish() throws IOException {
@@ -105,6 +116,15 @@ public final class IncomingDatabase implements Closeable {
             }
             throw failed;
         }
+    }
+
+    /// Like [#publish], but replaces an existing file, which must not be in use.
+    public void publishOver() throws IOException {
+        if (disk.exists(destination)) {
+            disk.rename(temporary, destination);
+            temporaryExists = false;
+        }
+        publish();
     }
 
     /// Closes the file and deletes it unless it was published. Idempotent.

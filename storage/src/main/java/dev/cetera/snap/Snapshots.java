@@ -100,7 +100,7 @@ public final class Snapshots {
         for (var name : disk.list(dir)) {
             if (name.endsWith(SNAPSHOT)) {
                 names.add(name);
-            } else if (!name.equals("db") && !name.startsWith(DEFRAGMENTING)) {
+            } else if (!name.equals("db") && !name.startsWith(DEFRAGMENTING) && !PartialTransfers.isPart(name)) {
                 log.accept(Level.WARNING, "skipped unexpected non snapshot file " + name);
             }
         }
@@ -135,12 +135,15 @@ public final class Snapshots {
 
     /// Deletes the files that an earlier run left behind: partially defragmented or partially received databases,
     /// and received databases that no snapshot needs. The caller must hold the member's file locks, because the
-    /// files could otherwise belong to a running member.
+    /// files could otherwise belong to a running member. It keeps the [#partialTransfers].
     ///
     /// @param index the index of the snapshot that the member starts from, which the backend already covers
     public void removeLeftovers(long index) throws IOException {
         var names = disk.list(dir);
         for (var name : names) {
+            if (PartialTransfers.isPart(name)) {
+                continue;
+            }
             if (name.startsWith(DEFRAGMENTING)) {
                 log.accept(Level.INFO, "found orphaned defragmentation file; deleting: " + name);
             } else if (name.matches(TEMPORARY + "[0-9]+")) {
@@ -177,6 +180,11 @@ public final class Snapshots {
     /// @throws IOException if the disk is full or fails; no file is left behind
     public IncomingDatabase receive(long index) throws IOException {
         return IncomingDatabase.begin(disk, dir, database(index));
+    }
+
+    /// Returns the files of the transfers that can be resumed.
+    public PartialTransfers partialTransfers() {
+        return new PartialTransfers(disk, dir);
     }
 
     /// Deletes the oldest `.snap` files until at most `max` remain; 0 keeps all. [#deleteDatabases] deletes

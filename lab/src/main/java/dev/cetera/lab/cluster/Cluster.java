@@ -211,16 +211,23 @@ public final class Cluster implements AutoCloseable {
 
     /// Adds a member with a new name via a running member, and returns it unstarted. It joins when it is started.
     public Member add(String name, Member through) throws IOException {
-        return add(name, through, false);
+        return add(Member.in(root, name, clusterTls), through, false);
     }
 
     /// As [#add], for a learner.
     public Member addLearner(String name, Member through) throws IOException {
-        return add(name, through, true);
+        return add(Member.in(root, name, clusterTls), through, true);
     }
 
-    private Member add(String name, Member through, boolean learner) throws IOException {
-        Member added = Member.in(root, name, clusterTls);
+    /// As [#addLearner(String,Member)], for a learner that peers reach only through a proxy of `network`.
+    public Member addLearner(String name, Member through, Network network) throws IOException {
+        Member added = Member.in(root, name);
+        added.behind(network);
+        return add(added, through, true);
+    }
+
+    private Member add(Member added, Member through, boolean learner) {
+        String name = added.name();
         // The request is rejected while any member has been connected for less than five seconds. An earlier attempt
         // may also have succeeded.
         eventually(name + " is added", () -> {

@@ -17,6 +17,7 @@ import dev.cetera.peer.rafthttp.PeerTransport;
 import dev.cetera.peer.rafthttp.TransportMetrics;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
+import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.tls.ClientTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -205,6 +206,17 @@ final class HttpTargets {
         @Override
         public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
             throw new IOException("no room");
+        }
+
+        @Override
+        public Resumption resumption(TransferManifest manifest) {
+            return new Resumption.From(0);
+        }
+
+        @Override
+        public SnapshotSink resumeSnapshot(Message.InstallSnapshot message, TransferManifest manifest, long offset)
+                throws IOException {
+            return receiveSnapshot(message);
         }
 
         @Override

@@ -291,7 +291,7 @@ final class StateTargets {
                     disk.put(path, input);
                     var snapshot =
                             new Snapshot(new SnapshotMeta(9, 1, ConfState.of(List.of(1L))), DiskTargets.savedTree());
-                    ReceivedState.check(disk, path, snapshot);
+                    ReceivedState.check(disk, path, snapshot, _ -> {});
                     return install(disk, path, snapshot);
                 })
                 .with(BoltPages.MUTATION, StateTargets::mutateRecords, StateTargets::mutateRecords)

@@ -28,8 +28,8 @@ public final class Mutations {
     /// The area of the mutations that run in the simulation of autopilot.
     static final String AUTOPILOT = "autopilot";
 
-    private static final List<String> AREAS =
-            List.of(HISTORIC, "raft", "log", "bolt", "store", "index", "lease", "watch", "node", "auth", AUTOPILOT);
+    private static final List<String> AREAS = List.of(
+            HISTORIC, "raft", "log", "bolt", "store", "index", "transfer", "lease", "watch", "node", "auth", AUTOPILOT);
 
     private static final String SUFFIX = ".diffs";
 

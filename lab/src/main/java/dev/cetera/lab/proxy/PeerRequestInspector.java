@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerRequestInspector {
     private static final String SENDER = "\r\nx-server-from:";
     private static final String SNAPSHOT = "post /raft/snapshot ";
+    private static final String RESUMABLE_SNAPSHOT = "post /raft/snapshot/parts ";
 
     /// The characters kept from the previous chunk, enough to match a header that spans two chunks.
     private static final int OVERLAP = 64;
@@ -37,7 +38,7 @@ final class PeerRequestInspector {
                 unreportedIdentity = identity;
             }
         }
-        if (!snapshot && text.contains(SNAPSHOT)) {
+        if (!snapshot && (text.contains(SNAPSHOT) || text.contains(RESUMABLE_SNAPSHOT))) {
             snapshot = true;
             unreportedSnapshot = true;
         }

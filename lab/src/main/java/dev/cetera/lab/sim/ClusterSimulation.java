@@ -313,6 +313,7 @@ public final class ClusterSimulation {
                 .add("outcomes", "broken calls", simEndpoints.broken());
         faultSchedule.faultCounts().forEach((kind, count) -> counts.add("faults", kind.name(), count));
         bitFlips.outcomes().forEach((outcome, count) -> counts.add("rot", outcome.name(), count));
+        network.transferEvents().forEach((event, count) -> counts.add("transfers", event, count));
         counts.add("events", "crashes", crashes)
                 .add("events", "elections", invariants.elections())
                 .add("events", "snapshots", network.snapshots())

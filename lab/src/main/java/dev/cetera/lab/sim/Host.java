@@ -289,6 +289,11 @@ final class Host implements SimChannel.Target {
         return led;
     }
 
+    /// Returns whether an injected disk fault may have hit this incarnation.
+    boolean hasDiskFault() {
+        return wasFull() || disk.operations() >= faultAt || !disk.failedSyncs().isEmpty();
+    }
+
     boolean wasFull() {
         return wasFull;
     }

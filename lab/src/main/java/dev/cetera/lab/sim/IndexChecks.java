@@ -171,6 +171,25 @@ final class IndexChecks {
         }
     }
 
+    /// Returns whether damage was injected since the last successful start.
+    boolean isDamaged() {
+        return damaged;
+    }
+
+    /// Checks that a database that was just received names no index, or one that is intact after a power loss.
+    ///
+    /// @return whether it names one
+    boolean checkReceived(FakeDisk disk, Path database) throws IOException {
+        var crashed = disk.copy().crash();
+        try (var file = Snapshot.of(crashed, database)) {
+            var checkpoint = checkpoint(file);
+            check(
+                    checkpoint.isEmpty() || runs(crashed, checkpoint) != null,
+                    () -> name + " has received a database whose checkpoint names a missing or damaged file");
+            return !checkpoint.isEmpty();
+        }
+    }
+
     /// Checks that a member that was closed has closed its index files.
     void closed() {
         check(observed.openFiles().isEmpty(), () -> name + " leaves the index files " + observed.openFiles() + " open");

@@ -2,16 +2,12 @@ package dev.cetera.lab.sim;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
-import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -37,8 +33,6 @@ final class Network {
         /// Called after the last chunk of a snapshot has arrived, just before the member installs it.
         void completing(Host to);
     }
-
-    private static final int CHUNK_BYTES = 3_000;
 
     /// How long a host's old URLs keep working after a move. By then, reachable members have persisted the new
     /// URLs, and they contact the others.
@@ -82,7 +76,7 @@ final class Network {
     /// for the whole run.
     private final int baseSplitRate;
 
-    private int snapshots;
+    private final Map<String, Integer> transferEvents = new TreeMap<>();
 
     Network(EventQueue eventQueue, Trace trace, Random random, Tap tap) {
         this.eventQueue = eventQueue;
@@ -126,7 +120,12 @@ final class Network {
 
     /// Returns the number of snapshots that arrived complete.
     int snapshots() {
-        return snapshots;
+        return transferEvents.getOrDefault(SnapshotTransfer.COMPLETE, 0);
+    }
+
+    /// Returns how often each event of a [SnapshotTransfer] occurred.
+    Map<String, Integer> transferEvents() {
+        return transferEvents;
     }
 
     // Faults
@@ -409,12 +408,9 @@ final class Network {
         public void sendSnapshot(OutgoingSnapshot snapshot) {
             var to = find(snapshot.message().to());
             trace.add(sender.name, "->", to == null ? "nobody" : to.name, MessageFormatter.of(snapshot.message()));
-            if (to == null || isInOtherCluster(to)) {
-                new Transfer(this, sender, snapshot).end(false);
-                return;
-            }
-            var transfer = new Transfer(this, to, snapshot);
-            sender.soon(life, delay(sender, to), transfer::begin);
+            var link = new SnapshotRoute(this, to == null ? sender : to);
+            new SnapshotTransfer(eventQueue, trace, random, link, sender, snapshot)
+                    .start(to == null || isInOtherCluster(to) ? null : to);
         }
     }
 
@@ -426,121 +422,39 @@ final class Network {
         throw ReferenceLog.broken("no message of a member: " + HexFormat.of().formatHex(bytes));
     }
 
-    /// One snapshot transfer. It may abort after any chunk, may lose its last chunk and still be finished as if
-    /// complete, and may be reported as failed although it succeeded.
-    private final class Transfer {
+    /// The view that one [SnapshotTransfer] has of the network.
+    private final class SnapshotRoute implements SnapshotTransfer.Link {
         private final Outgoing way;
         private final Host to;
-        private final int target;
-        private final OutgoingSnapshot snapshot;
-        private final boolean cutOff = random.nextInt(6) == 0;
-        private final boolean reportLost = random.nextInt(10) == 0;
-        private final boolean lacksEnd = !cutOff && random.nextInt(12) == 0;
-        private RaftReceiver.@Nullable SnapshotSink sink;
-        private final List<byte[]> chunks = new ArrayList<>();
-        private boolean ended;
 
-        Transfer(Outgoing way, Host to, OutgoingSnapshot snapshot) {
+        SnapshotRoute(Outgoing way, Host to) {
             this.way = way;
             this.to = to;
-            this.target = to.life();
-            this.snapshot = snapshot;
         }
 
-        void begin() {
-            try {
-                readChunks();
-            } catch (IOException failed) {
-                trace.add(way.sender.name, "can't read the snapshot:", String.valueOf(failed.getMessage()));
-                end(false);
-                return;
-            }
-            if (!arrives()) {
-                end(false);
-                return;
-            }
-            if (cutOff) {
-                chunks.subList(random.nextInt(chunks.size()), chunks.size()).clear();
-            } else if (lacksEnd) {
-                chunks.removeLast();
-            }
-            next(0);
+        @Override
+        public long delay() {
+            return Network.this.delay(way.sender, to);
         }
 
-        private void readChunks() throws IOException {
-            try (var source = snapshot.database()) {
-                var buffer = ByteBuffer.allocate(CHUNK_BYTES);
-                while (source.read(buffer) >= 0) {
-                    buffer.flip();
-                    var chunk = new byte[buffer.remaining()];
-                    buffer.get(chunk);
-                    chunks.add(chunk);
-                    buffer.clear();
-                }
-            }
+        @Override
+        public boolean isCut() {
+            return route(way.sender, to).cut;
         }
 
-        private boolean arrives() {
-            return to.isUp() && to.life() == target && !Network.this.route(way.sender, to).cut;
+        @Override
+        public Message.InstallSnapshot onTheWire(Message.InstallSnapshot message) throws MalformedException {
+            return (Message.InstallSnapshot) decoded(MessageCodec.encode(message));
         }
 
-        private void next(int chunk) {
-            eventQueue.in(delay(way.sender, to), () -> {
-                if (to.isUp() && to.isPaused()) {
-                    next(chunk);
-                } else if (!arrives() || !to.now(target, () -> step(chunk))) {
-                    end(false);
-                }
-            });
+        @Override
+        public void completing() {
+            tap.completing(to);
         }
 
-        private void step(int chunk) throws MalformedException {
-            try {
-                if (chunk == 0) {
-                    sink = to.engine().receiveSnapshot(onTheWire());
-                }
-                var open = Objects.requireNonNull(sink);
-                if (chunk < chunks.size()) {
-                    open.write(ByteBuffer.wrap(chunks.get(chunk)));
-                    next(chunk + 1);
-                } else if (cutOff) {
-                    end(false);
-                } else {
-                    tap.completing(to);
-                    open.finish();
-                    ReferenceLog.check(!lacksEnd, () -> to + " takes a database without its end");
-                    snapshots++;
-                    trace.add(to.name, "has the snapshot");
-                    end(!reportLost);
-                }
-            } catch (IOException refused) {
-                trace.add(to.name, "refuses the snapshot:", String.valueOf(refused.getMessage()));
-                end(false);
-            }
-        }
-
-        private Message.InstallSnapshot onTheWire() throws MalformedException {
-            return (Message.InstallSnapshot) decoded(MessageCodec.encode(snapshot.message()));
-        }
-
-        private void end(boolean arrived) {
-            if (ended) {
-                return;
-            }
-            ended = true;
-            close();
-            way.report(
-                    EventQueue.MILLISECOND,
-                    receiver -> receiver.snapshotDelivered(snapshot.message().to(), arrived));
-        }
-
-        private void close() {
-            try (var _ = snapshot.database();
-                    var _ = sink) {
-                // Only closes both; closing twice is harmless.
-            } catch (IOException | SimulatedCrash alreadyOver) {
-                trace.add(to.name, "can't close:", String.valueOf(alreadyOver.getMessage()));
-            }
+        @Override
+        public void count(String event) {
+            transferEvents.merge(event, 1, Integer::sum);
         }
     }
 }

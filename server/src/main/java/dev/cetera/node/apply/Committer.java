@@ -10,6 +10,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
+import dev.cetera.node.snapshot.IndexedSnapshotSource;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeMetrics;
@@ -401,6 +402,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             for (var name : purged) {
                 FILE_LOG.info("purged file " + name + " successfully");
             }
+            received.purge(backend.committedIndex());
         } catch (IOException failed) {
             FILE_LOG.warning("failed to purge files (" + failed.getMessage() + ")");
         }
@@ -430,7 +432,10 @@ public final class Committer implements Loop.Work<Committer.Task> {
             effects.notImaged(message);
             return;
         }
-        var image = new BackendSnapshotSource(file, Committer::logImageSent, effects::unreadable);
+        var runs = store.outgoingRuns(file);
+        var image = runs == null
+                ? new BackendSnapshotSource(file, Committer::logImageSent, effects::unreadable)
+                : new IndexedSnapshotSource(file, runs, Committer::logImageSent, effects::unreadable);
         effects.imaged(new OutgoingSnapshot(
                 exact == null
                         ? message

@@ -29,8 +29,11 @@ public final class Observer {
     /// @param activity supplies [MemberReport#getActivity]
     Observer(Engine engine, Supplier<String> activity, Supplier<ClusterHistory> history) {
         this.engine = engine;
-        this.activity = activity;
         this.history = history;
+        this.activity = () -> {
+            var catchUp = engine.catchUp().current();
+            return catchUp == null ? activity.get() : catchUp.description();
+        };
     }
 
     public MemberReport report() {

@@ -517,7 +517,11 @@ public final class Bootstrap {
                 credentialProviders,
                 limits.withLeases(limits.leases()
                         .withPersistCheckpoints(FeatureGate.LEASE_CHECKPOINT_PERSIST.isOn(config.settings()))),
-                new IndexSettings(config.indexDir(), MVCC_LOG::info, environment.rebuildThreads(), _ -> {}),
+                new IndexSettings(
+                        config.indexDir(),
+                        MVCC_LOG::info,
+                        environment.rebuildThreads(),
+                        environment.catchUp()::indexed),
                 watchers);
         opened.add(restored.machine().store());
         return restored;

@@ -46,6 +46,8 @@ import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
+import dev.cetera.node.snapshot.ReplayProgress;
+import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -62,6 +64,7 @@ import dev.cetera.raft.RaftConfig;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
+import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.token.TokenProvider;
 import dev.cetera.version.Feature;
 import dev.cetera.version.PresentedRelease;
@@ -128,6 +131,8 @@ public final class Engine implements RaftReceiver {
     private final HandoverReadiness readiness = new HandoverReadiness();
     private final WalEffects walEffects;
     private final ReceivedDatabases received;
+    private final CatchUpProgress catchUp;
+    private final ReplayProgress replayProgress;
     private final InitialTickAdvance initialTickAdvance;
     private final DiskStallStepDown diskStallStepDown;
 
@@ -233,7 +238,11 @@ public final class Engine implements RaftReceiver {
                 environment);
         var successorCheck = new SuccessorCheck(config, memberId, clusterId, environment, this::fail);
         this.removalHandler = new RemovalHandler(() -> successorCheck.removed(members.now()));
-        this.received = new ReceivedDatabases(result.disk(), result.snapshots(), this::restore, time, nodeMetrics);
+        this.received = new ReceivedDatabases(
+                result.disk(), result.snapshots(), machine.store().incomingRuns(), this::restore, environment);
+        this.catchUp = environment.catchUp();
+        this.replayProgress =
+                new ReplayProgress(catchUp, result.recovered().snapshot().index());
         this.initialTickAdvance = new InitialTickAdvance(memberId, config, time.nanos());
         this.raft = raft(result.recovered(), environment);
         this.applier = applier(result, environment.logLimits());
@@ -387,6 +396,10 @@ public final class Engine implements RaftReceiver {
 
     public RaftTransport link() {
         return transport;
+    }
+
+    public CatchUpProgress catchUp() {
+        return catchUp;
     }
 
     public NodeMetrics meters() {
@@ -715,6 +728,9 @@ public final class Engine implements RaftReceiver {
         if (stopping || message instanceof InstallSnapshot || !inboundFilter.admit(message)) {
             return false;
         }
+        if (message instanceof dev.cetera.raft.Message.Append append) {
+            replayProgress.leaderCommitted(append.commit());
+        }
         loops.raft(new RaftLoop.Input.Received(message));
         return true;
     }
@@ -732,12 +748,37 @@ public final class Engine implements RaftReceiver {
 
     @Override
     public SnapshotSink receiveSnapshot(InstallSnapshot message) throws IOException {
+        admitSnapshot(message);
+        return received.open(message);
+    }
+
+    @Override
+    public Resumption resumption(TransferManifest manifest) throws IOException {
+        if (stopping) {
+            throw new IOException("the member is stopping");
+        }
+        var now = status();
+        if (manifest.term() < now.term()) {
+            return new Resumption.Stale();
+        }
+        return manifest.index() <= now.commit()
+                ? new Resumption.Delivered()
+                : new Resumption.From(received.offset(manifest));
+    }
+
+    @Override
+    public SnapshotSink resumeSnapshot(InstallSnapshot message, TransferManifest manifest, long offset)
+            throws IOException {
+        admitSnapshot(message);
+        return received.resume(message, manifest, offset);
+    }
+
+    private void admitSnapshot(InstallSnapshot message) throws IOException {
         if (stopping || !inboundFilter.admit(message)) {
             throw new IOException("the snapshot is not for this member, or the member is busy or stopping");
         }
         // From here on, ReceivedDatabases limits the number of snapshots.
         inboundFilter.release(message);
-        return received.open(message);
     }
 
     private boolean restore(InstallSnapshot message) {
@@ -810,6 +851,7 @@ public final class Engine implements RaftReceiver {
         proposer.expire(now, timeoutClassifier::why, nodeMetrics::proposalFailed);
         reads.expire(now);
         transfers.expire(now);
+        replayProgress.sample(status().commit(), applier.appliedIndex());
         sortMemory.serve();
         tokenProvider.sweep();
         if (readiness.takeRetry(walEffects.newestSnapshot().index(), now)) {
@@ -866,6 +908,7 @@ public final class Engine implements RaftReceiver {
     /// Commits pending changes and closes the files. The loops must have stopped. Writes nothing after a fatal error.
     public void close() throws IOException {
         stopping = true;
+        received.close();
         try (var _ = wal) {
             if (!failed.get()) {
                 commitOnClose();

@@ -18,7 +18,6 @@ public final class BackendSnapshotSource implements SnapshotSource {
     private final Snapshot file;
     private final LongConsumer whenRead;
     private final Consumer<Throwable> fatal;
-    private final byte[] buffer = new byte[1 << 16];
     private long position;
     private @Nullable RecordCheck check;
     private boolean read;
@@ -46,11 +45,8 @@ public final class BackendSnapshotSource implements SnapshotSource {
 
     @Override
     public int read(ByteBuffer into) throws IOException {
-        int length = readChunk(Math.min(buffer.length, into.remaining()));
-        if (length > 0) {
-            into.put(buffer, 0, length);
-            position += length;
-        }
+        int length = readChunk(into);
+        position += Math.max(0, length);
         if (position == size() && !read) {
             read = true;
             whenRead.accept(position);
@@ -59,13 +55,12 @@ public final class BackendSnapshotSource implements SnapshotSource {
     }
 
     /// Reads the next chunk. The file is memory-mapped, so a disk error surfaces as an [InternalError].
-    private int readChunk(int maxBytes) throws IOException {
+    private int readChunk(ByteBuffer into) throws IOException {
         try {
-            int length = file.readCopy(position, buffer, 0, maxBytes);
-            if (length > 0) {
-                verifyThrough(position + length);
+            if (position < size()) {
+                verifyThrough(position + into.remaining());
             }
-            return length;
+            return file.readCopy(position, into, false);
         } catch (IOException | RuntimeException | Error failure) {
             fatal.accept(failure);
             throw failure;

@@ -1,21 +1,33 @@
 package dev.cetera.node.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import dev.cetera.apply.ReceivedState;
+import dev.cetera.bolt.ReadTx;
 import dev.cetera.disk.Disk;
+import dev.cetera.index.IncomingRuns;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.node.spi.CatchUpProgress;
+import dev.cetera.node.spi.CatchUpProgress.Phase;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
+import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.snap.IncomingDatabase;
+import dev.cetera.snap.IncomingTransfer;
 import dev.cetera.snap.Snapshots;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Manages database snapshots from other members, from the first byte until they are installed or discarded.
 ///
@@ -51,6 +63,8 @@ public final class ReceivedDatabases {
         }
     }
 
+    private record SentIndex(long snapshotIndex, ByteString checkpoint) {}
+
     private final Disk disk;
     private final Snapshots snapshots;
     private final Predicate<Message.InstallSnapshot> raft;
@@ -61,8 +75,18 @@ public final class ReceivedDatabases {
     @GuardedBy("this")
     private int arriving;
 
+    /// The index files that came with the databases in `uses`.
+    @GuardedBy("this")
+    private final List<SentIndex> sentIndexes = new ArrayList<>();
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    private final IncomingRuns runs;
+    private final ResumableTransfers resumable;
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
+    private final CatchUpProgress progress;
 
     /// Creates the manager.
     ///
@@ -70,27 +94,58 @@ public final class ReceivedDatabases {
     public ReceivedDatabases(
             Disk disk,
             Snapshots snapshots,
+            IncomingRuns runs,
             Predicate<Message.InstallSnapshot> raft,
-            TimeSource time,
-            NodeMetrics nodeMetrics) {
-        this.time = time;
-        this.nodeMetrics = nodeMetrics;
+            NodeEnvironment environment) {
+        this.time = environment.time();
+        this.nodeMetrics = environment.meters();
+        this.progress = environment.catchUp();
         this.disk = disk;
         this.snapshots = snapshots;
+        this.runs = runs;
+        this.resumable = new ResumableTransfers(snapshots.partialTransfers(), time);
         this.raft = raft;
     }
 
     /// Starts receiving a database; see [RaftReceiver#receiveSnapshot].
     public RaftReceiver.SnapshotSink open(Message.InstallSnapshot message) throws IOException {
+        return admit(() -> {
+            resumable.deleteIdle(_ -> true);
+            return new FileSink(message, snapshots.receive(indexOf(message)));
+        });
+    }
+
+    /// Returns the number of leading bytes of a resumable transfer that are stored.
+    public long offset(TransferManifest manifest) throws IOException {
+        return resumable.offset(manifest);
+    }
+
+    /// Starts or continues receiving a database with its index; see [RaftReceiver#resumeSnapshot].
+    public RaftReceiver.SnapshotSink resume(Message.InstallSnapshot message, TransferManifest manifest, long offset)
+            throws IOException {
+        if (manifest.index() != indexOf(message)) {
+            throw new IOException("the transfer is of another snapshot than the message");
+        }
+        return admit(() -> new PartsSink(message, manifest, resumable.open(manifest, offset)));
+    }
+
+    private static long indexOf(Message.InstallSnapshot message) {
+        return message.snapshot().meta().index();
+    }
+
+    @FunctionalInterface
+    private interface FileOperation<T extends @Nullable Object> {
+        T run() throws IOException;
+    }
+
+    private Sink admit(FileOperation<Sink> opening) throws IOException {
         begin();
-        boolean begun = false;
+        Sink sink = null;
         try {
-            var fileSink = new FileSink(
-                    message, snapshots.receive(message.snapshot().meta().index()));
-            begun = true;
-            return fileSink;
+            sink = opening.run();
+            return sink;
         } finally {
-            if (!begun) {
+            if (sink == null) {
                 end();
             }
         }
@@ -104,7 +159,10 @@ public final class ReceivedDatabases {
     }
 
     private synchronized void end() {
-        arriving--;
+        if (--arriving == 0) {
+            progress.end(Phase.TRANSFER);
+            progress.end(Phase.VERIFICATION);
+        }
     }
 
     /// Records a message's outcome and deletes its file, and after an installation all older files, unless another
@@ -140,9 +198,20 @@ public final class ReceivedDatabases {
     private void delete(LongPredicate indexes) {
         try {
             snapshots.deleteDatabases(index -> indexes.test(index) && !isUsed(index));
+            discardUnusedIndexes();
         } catch (IOException failed) {
             // The file only wastes space, and the next start retries the deletion.
             SNAP_LOG.warning("failed to delete a database snapshot (" + failed.getMessage() + ")");
+        }
+    }
+
+    @GuardedBy("this")
+    private void discardUnusedIndexes() throws IOException {
+        for (var sent : List.copyOf(sentIndexes)) {
+            if (!isUsed(sent.snapshotIndex)) {
+                sentIndexes.remove(sent);
+                runs.discard(sent.checkpoint);
+            }
         }
     }
 
@@ -150,51 +219,156 @@ public final class ReceivedDatabases {
         return uses.containsKey(index);
     }
 
-    private synchronized void publish(long index, IncomingDatabase file) throws IOException {
-        file.publish();
-        uses.computeIfAbsent(index, _ -> new Use()).unsettled++;
+    /// Deletes the interrupted transfers that have expired, or that a backend at this index makes useless.
+    public void purge(long consistentIndex) throws IOException {
+        resumable.purge(consistentIndex);
     }
 
-    private final class FileSink implements RaftReceiver.SnapshotSink {
+    /// Rejects the transfers that finish from now on, because another process may own the directory by then.
+    public synchronized void close() {
+        closed = true;
+    }
+
+    /// Gives a database its final name, unless an earlier transfer has.
+    ///
+    /// @param adoption fills `file` if it is empty, and returns the checkpoint of its index files, or null
+    private synchronized void publish(long index, IncomingDatabase file, FileOperation<@Nullable ByteString> adoption)
+            throws IOException {
+        if (closed) {
+            throw new IOException("the member is stopping");
+        }
+        try {
+            var checkpoint = adoption.run();
+            if (checkpoint != null) {
+                sentIndexes.add(new SentIndex(index, checkpoint));
+            }
+            if (checkpoint != null && !isUsed(index)) {
+                file.publishOver(); // a database from before a restart has lost its index files
+            } else {
+                file.publish();
+            }
+            uses.computeIfAbsent(index, _ -> new Use()).unsettled++;
+        } catch (IOException failed) {
+            delete(_ -> false);
+            throw failed;
+        }
+    }
+
+    /// The steps that both kinds of transfer share.
+    private abstract class Sink implements RaftReceiver.SnapshotSink {
         private final long startNanos = time.nanos();
-        private final Message.InstallSnapshot message;
-        private final IncomingDatabase file;
+        final Message.InstallSnapshot message;
         private boolean open = true;
 
-        FileSink(Message.InstallSnapshot message, IncomingDatabase file) {
+        Sink(Message.InstallSnapshot message) {
             this.message = message;
+        }
+
+        final void check(Path path, long writtenNanos) throws IOException {
+            long now = time.nanos();
+            nodeMetrics.databaseReceived(now - writtenNanos, now - startNanos);
+            ReceivedState.check(disk, path, message.snapshot(), done -> progress.update(Phase.VERIFICATION, done));
+        }
+
+        final void deliver(long bytes) throws IOException {
+            SNAP_LOG.info("saved database snapshot to disk [total bytes: " + bytes + "]");
+            if (!raft.test(message)) {
+                settled(indexOf(message), Disposition.IGNORED);
+                throw new IOException("the member is stopping");
+            }
+        }
+
+        abstract void closeFiles() throws IOException;
+
+        @Override
+        public final void close() throws IOException {
+            if (open) {
+                open = false;
+                end();
+                closeFiles();
+            }
+        }
+    }
+
+    /// Receives a database in etcd's protocol.
+    private final class FileSink extends Sink {
+        private final IncomingDatabase file;
+
+        /// The size in the meta page, or 0 if it is unknown.
+        private long size;
+
+        FileSink(Message.InstallSnapshot message, IncomingDatabase file) {
+            super(message);
             this.file = file;
         }
 
         @Override
         public void write(ByteBuffer piece) throws IOException {
+            size = file.bytes() == 0 ? ReadTx.sizeOfCopy(piece) : size;
+            progress.update(Phase.TRANSFER, size <= 0 ? 0 : (double) file.bytes() / size);
             file.write(piece);
         }
 
         @Override
         public void finish() throws IOException {
-            long index = message.snapshot().meta().index();
             long writtenNanos = time.nanos();
-            file.complete(path -> {
-                long now = time.nanos();
-                nodeMetrics.databaseReceived(now - writtenNanos, now - startNanos);
-                ReceivedState.check(disk, path, message.snapshot());
-            });
-            publish(index, file);
-            SNAP_LOG.info("saved database snapshot to disk [total bytes: " + file.bytes() + "]");
-            if (!raft.test(message)) {
-                settled(index, Disposition.IGNORED);
-                throw new IOException("the member is stopping");
-            }
+            file.complete(path -> check(path, writtenNanos));
+            publish(indexOf(message), file, () -> null);
+            deliver(file.bytes());
         }
 
         @Override
-        public void close() throws IOException {
-            if (open) {
-                open = false;
-                end();
-                file.close();
+        void closeFiles() throws IOException {
+            file.close();
+        }
+    }
+
+    /// Receives the parts of a resumable transfer.
+    private final class PartsSink extends Sink {
+        private final TransferManifest manifest;
+        private final IncomingTransfer parts;
+
+        /// False once an operation has failed or the transfer is finished.
+        private boolean canResume = true;
+
+        PartsSink(Message.InstallSnapshot message, TransferManifest manifest, IncomingTransfer parts) {
+            super(message);
+            this.manifest = manifest;
+            this.parts = parts;
+        }
+
+        @Override
+        public void write(ByteBuffer piece) throws IOException {
+            progress.update(Phase.TRANSFER, (double) parts.bytes() / manifest.bytes());
+            canResume = false;
+            parts.write(piece);
+            canResume = true;
+        }
+
+        @Override
+        public void finish() throws IOException {
+            canResume = false;
+            long writtenNanos = time.nanos();
+            var paths = parts.complete();
+            check(paths.getFirst(), writtenNanos);
+            var database = new IndexedDatabase(disk, runs, paths);
+            try (var file = snapshots.receive(indexOf(message))) {
+                publish(indexOf(message), file, () -> database.adopt(file));
+            }
+            deliver(manifest.sizes().getFirst());
+        }
+
+        @Override
+        void closeFiles() throws IOException {
+            try {
+                parts.close();
+            } finally {
+                resumable.release(manifest, canResume || isClosed());
             }
         }
+    }
+
+    private synchronized boolean isClosed() {
+        return closed;
     }
 }

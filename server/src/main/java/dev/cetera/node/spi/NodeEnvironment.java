@@ -29,6 +29,7 @@ public final class NodeEnvironment {
     private PasswordHasher passwordHasher = new Bcrypt(Bcrypt.COST, new SecureRandom());
     private NodeMetrics nodeMetrics = NodeMetrics.NONE;
     private UnaryOperator<String> resolve = url -> url;
+    private CatchUpProgress catchUp;
     private Executor reading = Runnable::run;
     private int rebuildThreads = 1;
     private Runnable continueSoon = () -> {};
@@ -43,6 +44,7 @@ public final class NodeEnvironment {
         this.peerClient = peerClient;
         this.seed = seed;
         this.fatal = fatal;
+        this.catchUp = new CatchUpProgress(time);
     }
 
     /// Creates an environment that reports only fatal errors and continues each read on the thread that unblocks
@@ -67,6 +69,7 @@ public final class NodeEnvironment {
         other.passwordHasher = passwordHasher;
         other.nodeMetrics = nodeMetrics;
         other.resolve = resolve;
+        other.catchUp = catchUp;
         other.reading = reading;
         other.rebuildThreads = rebuildThreads;
         other.continueSoon = continueSoon;
@@ -105,6 +108,11 @@ public final class NodeEnvironment {
     /// Sets the password hasher.
     public NodeEnvironment withHashing(PasswordHasher way) {
         return with(other -> other.passwordHasher = way);
+    }
+
+    /// Sets the object in which the member records how far it has caught up, from before its files are opened.
+    public NodeEnvironment withCatchUp(CatchUpProgress progress) {
+        return with(other -> other.catchUp = progress);
     }
 
     /// Sets the metrics listener.
@@ -193,6 +201,10 @@ public final class NodeEnvironment {
 
     public PasswordHasher hashing() {
         return passwordHasher;
+    }
+
+    public CatchUpProgress catchUp() {
+        return catchUp;
     }
 
     public NodeMetrics meters() {

@@ -2,6 +2,7 @@ package dev.cetera.node.spi;
 
 import dev.cetera.cluster.Membership;
 import dev.cetera.raft.Message;
+import dev.cetera.raftpb.TransferManifest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,6 +31,28 @@ public interface RaftReceiver {
     ///
     /// @throws IOException if there is no capacity or the disk fails; the member keeps running
     SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException;
+
+    /// Returns where a resumable transfer must begin or continue. May block on the disk.
+    ///
+    /// @throws IOException if this member cannot tell now, as while an earlier connection of that transfer is open
+    Resumption resumption(TransferManifest manifest) throws IOException;
+
+    /// Like [#receiveSnapshot], for the parts of a [ResumableSource] from an offset that [#resumption] has returned.
+    /// Closing the sink keeps what it has stored, unless it has failed.
+    SnapshotSink resumeSnapshot(Message.InstallSnapshot message, TransferManifest manifest, long offset)
+            throws IOException;
+
+    /// What a receiver needs of a resumable transfer.
+    sealed interface Resumption {
+        /// The bytes from this offset on.
+        record From(long offset) implements Resumption {}
+
+        /// Nothing, because it has committed the snapshot's index.
+        record Delivered() implements Resumption {}
+
+        /// Nothing, because it knows a later term than the sender's.
+        record Stale() implements Resumption {}
+    }
 
     /// Stops this member because another member reports that it was permanently removed.
     void removed();

@@ -94,6 +94,8 @@ final class RaftHandler extends ChannelDuplexHandler {
         var path = path(request);
         boolean raft = path.equals(RequestFactory.POST_PATH)
                 || path.equals(RequestFactory.SNAPSHOT_PATH)
+                || path.equals(RequestFactory.OFFSET_PATH)
+                || path.equals(RequestFactory.PARTS_PATH)
                 || path.equals(RequestFactory.PROBING_PATH)
                 || path.startsWith(RequestFactory.STREAM_PATH);
         if (request.decoderResult().isFailure() || !raft) {

@@ -3,6 +3,7 @@ package dev.cetera.peer.rafthttp;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.peer.rafthttp.HandlerContext.Check;
+import dev.cetera.raftpb.TransferManifest;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
@@ -27,7 +28,10 @@ final class RequestDispatcher {
         }
         return switch (path) {
             case RequestFactory.PROBING_PATH -> probing(peerContext);
-            case RequestFactory.POST_PATH, RequestFactory.SNAPSHOT_PATH -> post(request, path, peerContext);
+            case RequestFactory.POST_PATH,
+                    RequestFactory.SNAPSHOT_PATH,
+                    RequestFactory.OFFSET_PATH,
+                    RequestFactory.PARTS_PATH -> post(request, path, peerContext);
             default -> stream(request, path, peerContext);
         };
     }
@@ -53,9 +57,27 @@ final class RequestDispatcher {
             case Check.Passed _ -> context.addRemote(request.headers());
         }
         responder.sendContinue();
-        return path.equals(RequestFactory.POST_PATH)
-                ? new MessageExchange(context, peerContext, responder, request)
-                : new SnapshotExchange(context, peerContext, responder);
+        return switch (path) {
+            case RequestFactory.POST_PATH -> new MessageExchange(context, peerContext, responder, request);
+            case RequestFactory.SNAPSHOT_PATH ->
+                new SnapshotExchange(context, peerContext, responder, peerContext.inbound()::receiveSnapshot);
+            default -> resumable(request, path, peerContext);
+        };
+    }
+
+    private Exchange resumable(HttpRequest request, String path, PeerContext peerContext) {
+        var manifest = TransferManifest.parse(request.headers().get(RequestFactory.TRANSFER, ""));
+        var offset = request.headers().get(RequestFactory.TRANSFER_OFFSET, "0");
+        if (manifest == null || !offset.matches("[0-9]{1,18}")) {
+            return responder.refuse(400, "malformed description of a snapshot transfer");
+        }
+        return path.equals(RequestFactory.OFFSET_PATH)
+                ? new OffsetExchange(context, peerContext, responder, manifest)
+                : new SnapshotExchange(
+                        context,
+                        peerContext,
+                        responder,
+                        message -> peerContext.inbound().resumeSnapshot(message, manifest, Long.parseLong(offset)));
     }
 
     private Exchange stream(HttpRequest request, String path, PeerContext peerContext) {

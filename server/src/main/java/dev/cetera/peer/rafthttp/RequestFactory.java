@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import io.netty.buffer.ByteBuf;
@@ -25,9 +26,16 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised, Ve
     static final String PEER_URLS = "X-Peerurls";
     static final String RAFT_TO = "X-Raft-To";
 
+    /// Cetera's own headers: a [TransferManifest], and the offset at which the body's parts begin.
+    static final String TRANSFER = "X-Cetera-Transfer";
+
+    static final String TRANSFER_OFFSET = "X-Cetera-Transfer-Offset";
+
     static final String POST_PATH = "/raft";
     static final String STREAM_PATH = "/raft/stream/";
     static final String SNAPSHOT_PATH = "/raft/snapshot";
+    static final String OFFSET_PATH = "/raft/snapshot/offset";
+    static final String PARTS_PATH = "/raft/snapshot/parts";
     static final String PROBING_PATH = "/raft/probing";
 
     FullHttpRequest stream(PeerUrl url, StreamType kind, long to) {
@@ -51,6 +59,20 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised, Ve
         identify(request.headers(), url)
                 .set(HttpHeaderNames.CONTENT_TYPE, "application/octet-stream")
                 .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+        return request;
+    }
+
+    /// Like [#snapshot], for a resumable transfer.
+    HttpRequest parts(PeerUrl url, TransferManifest manifest, long offset) {
+        var request = snapshot(url).setUri(PARTS_PATH);
+        request.headers().set(TRANSFER, manifest.text()).set(TRANSFER_OFFSET, offset);
+        return request;
+    }
+
+    /// Returns the request for the offset at which a resumable transfer continues; see [OffsetExchange].
+    FullHttpRequest offset(PeerUrl url, TransferManifest manifest) {
+        var request = post(url, Unpooled.EMPTY_BUFFER).setUri(OFFSET_PATH);
+        request.headers().set(TRANSFER, manifest.text());
         return request;
     }
 

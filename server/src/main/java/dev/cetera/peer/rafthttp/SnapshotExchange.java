@@ -16,20 +16,31 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// Receives a snapshot: `u64be length · message · database`, up to the end of the body. The event loop decodes the
-/// message, and a separate thread writes the database, since that blocks on the disk. When too much is queued for that
-/// thread, reading from the connection pauses.
+/// Receives a snapshot: `u64be length · message · database`, up to the end of the body. In a resumable transfer, its
+/// parts take the place of the database. The event loop decodes the message, and a separate thread writes the rest,
+/// since that blocks on the disk. When too much is queued for that thread, reading from the connection pauses.
 ///
 /// Confined to the connection's event loop, except [#receive], which runs on that thread.
 final class SnapshotExchange implements Exchange {
     /// The high watermark of bytes queued for the disk, above which reading pauses until the low watermark.
-    private static final int HIGH_WATERMARK = 1 << 20;
+    private static final int HIGH_WATERMARK = 2 << 20;
 
-    private static final int LOW_WATERMARK = HIGH_WATERMARK / 4;
+    private static final int LOW_WATERMARK = HIGH_WATERMARK / 2;
+
+    /// The size of the writes. The HTTP decoder's pieces are so small that a write for each would take more CPU time
+    /// than all else.
+    private static final int WRITE_BYTES = 256 << 10;
+
+    /// Opens the destination of the bytes that follow a message.
+    @FunctionalInterface
+    interface SinkFactory {
+        SnapshotSink open(Message.InstallSnapshot message) throws IOException;
+    }
 
     private final HandlerContext context;
     private final PeerContext peerContext;
     private final Responder responder;
+    private final SinkFactory sinks;
     private final Channel channel;
     private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
     private final AtomicInteger queuedBytes = new AtomicInteger();
@@ -37,6 +48,9 @@ final class SnapshotExchange implements Exchange {
     private MessageFrameReader frames = new MessageFrameReader();
     /// The bytes reserved from the limit on posted messages. The message is held while its database is received.
     private int reservedBytes;
+
+    /// The bytes that are not queued yet, fewer than [#WRITE_BYTES].
+    private @Nullable ByteBuf gathered;
 
     private boolean receiving;
     private boolean ended;
@@ -51,7 +65,8 @@ final class SnapshotExchange implements Exchange {
         record Aborted() implements Part {}
     }
 
-    SnapshotExchange(HandlerContext context, PeerContext peerContext, Responder responder) {
+    SnapshotExchange(HandlerContext context, PeerContext peerContext, Responder responder, SinkFactory sinks) {
+        this.sinks = sinks;
         this.context = context;
         this.peerContext = peerContext;
         this.responder = responder;
@@ -67,11 +82,8 @@ final class SnapshotExchange implements Exchange {
         if (!receiving) {
             readMessage(bytes);
         }
-        if (receiving && bytes.isReadable()) {
-            if (queuedBytes.addAndGet(bytes.readableBytes()) > HIGH_WATERMARK) {
-                channel.config().setAutoRead(false);
-            }
-            parts.add(new Part.Bytes(bytes.retain()));
+        while (receiving && bytes.isReadable()) {
+            gather(bytes);
         }
         if (end == End.BROKEN) {
             cut();
@@ -79,10 +91,31 @@ final class SnapshotExchange implements Exchange {
         } else if (end == End.LAST && !ended) {
             ended = true;
             if (receiving) {
+                queueGathered();
                 parts.add(new Part.End());
             } else {
                 refuse(400, "failed to decode raft message (unexpected EOF)");
             }
+        }
+    }
+
+    private void gather(ByteBuf bytes) {
+        if (gathered == null) {
+            gathered = channel.alloc().directBuffer(WRITE_BYTES, WRITE_BYTES);
+        }
+        gathered.writeBytes(bytes, Math.min(bytes.readableBytes(), gathered.writableBytes()));
+        if (!gathered.isWritable()) {
+            queueGathered();
+        }
+    }
+
+    private void queueGathered() {
+        if (gathered != null) {
+            if (queuedBytes.addAndGet(gathered.readableBytes()) > HIGH_WATERMARK) {
+                channel.config().setAutoRead(false);
+            }
+            parts.add(new Part.Bytes(gathered));
+            gathered = null;
         }
     }
 
@@ -147,6 +180,7 @@ final class SnapshotExchange implements Exchange {
         }
         ended = true;
         if (receiving) {
+            queueGathered();
             parts.add(new Part.Aborted());
         } else {
             releaseMessage();
@@ -163,7 +197,7 @@ final class SnapshotExchange implements Exchange {
         @Nullable String failure = null;
         boolean aborted = false;
         long bytes = 0;
-        try (var sink = peerContext.inbound().receiveSnapshot(install)) {
+        try (var sink = sinks.open(install)) {
             bytes = write(sink);
             aborted = bytes < 0;
             if (!aborted) {
@@ -230,12 +264,14 @@ final class SnapshotExchange implements Exchange {
         onEventLoop(() -> {
             ended = true;
             receiving = false;
+            queueGathered();
             releaseQueued();
             channel.config().setAutoRead(true);
             if (failure != null) {
                 var line = "failed to save KV snapshot (" + failure + ")";
                 peerContext.log().error(line);
-                responder.refuse(500, line);
+                // A member that is stopping may continue the transfer after its restart.
+                responder.refuse(context.peerContext() == null ? 503 : 500, line);
             } else if (!aborted) {
                 responder.noContent();
             } else {

@@ -3,20 +3,14 @@ package dev.cetera.peer.rafthttp;
 import dev.cetera.golang.GoHumanize;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.node.spi.OutgoingSnapshot;
-import dev.cetera.node.spi.PeerException;
-import dev.cetera.peer.client.PeerUrl;
-import dev.cetera.peer.codec.MessageFrameWriter;
-import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Sends snapshots to one peer, one at a time and on a separate thread. The body of the POST request is `u64be length ·
-/// message · database`. Thread-safe.
+/// Sends snapshots to one peer, one at a time and on a separate thread, and reports each outcome. Thread-safe.
 final class SnapshotSender {
     private static final String CHANNEL_NAME = "sendMsgSnap";
 
@@ -26,7 +20,7 @@ final class SnapshotSender {
     private final PeerContext peerContext;
     private final EventLoop loop;
     private final AtomicBoolean busy = new AtomicBoolean();
-    private volatile @Nullable SnapshotUpload snapshotUpload;
+    private volatile @Nullable SnapshotDelivery delivery;
     private volatile boolean closed;
 
     SnapshotSender(long peer, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
@@ -80,7 +74,9 @@ final class SnapshotSender {
                                 + GoHumanize.bytes(total) + "]...",
                         event("sending database snapshot", index, total));
         var url = picker.pick();
-        var failure = post(url, snapshot, messageSize);
+        var failure = url == null
+                ? "no usable peer URL"
+                : deliver(new SnapshotDelivery(snapshot, url, picker, peerContext, loop));
         closeSource(snapshot);
         peerContext
                 .meters()
@@ -112,32 +108,11 @@ final class SnapshotSender {
         peerContext.inbound().snapshotDelivered(peer, false);
     }
 
-    /// Posts a snapshot. Returns null on success, and the error text otherwise.
-    private @Nullable String post(@Nullable PeerUrl url, OutgoingSnapshot snapshot, int messageSize) {
-        if (url == null) {
-            return "no usable peer URL";
-        }
-        var upload = new SnapshotUpload(peerContext, loop);
-        snapshotUpload = upload;
+    /// Delivers a snapshot. Returns null on success, and the error text otherwise.
+    private @Nullable String deliver(SnapshotDelivery next) {
+        delivery = next;
         try {
-            if (closed) {
-                return "stopped";
-            }
-            upload.open(url);
-            upload.write(messageHead(upload, snapshot.message(), messageSize));
-            long bytes = 0;
-            for (int read = upload.copy(snapshot.database()); read >= 0; ) {
-                bytes += read;
-                read = upload.copy(snapshot.database());
-            }
-            if (bytes != snapshot.database().size()) {
-                return "read " + bytes + " bytes, but the database size is "
-                        + snapshot.database().size();
-            }
-            peerContext.log().info("wrote database snapshot out [total bytes: " + bytes + "]");
-            return PostResponse.failure(upload.finish(bytes), url, RequestFactory.SNAPSHOT_PATH, peer, peerContext);
-        } catch (PeerException failed) {
-            return String.valueOf(failed.getMessage());
+            return closed ? "stopped" : next.run();
         } catch (IOException failed) {
             return "failed to read the database: " + failed.getMessage();
         } catch (InterruptedException interrupted) {
@@ -147,16 +122,9 @@ final class SnapshotSender {
             // Always report an outcome: raft pauses replication to the peer until it gets one.
             return String.valueOf(broken);
         } finally {
-            snapshotUpload = null;
-            upload.close();
+            delivery = null;
+            next.close();
         }
-    }
-
-    private static ByteBuf messageHead(SnapshotUpload upload, Message.InstallSnapshot message, int size) {
-        var head = upload.allocate(Long.BYTES + size);
-        head.writeLong(size);
-        MessageFrameWriter.writeBare(message, size, head);
-        return head;
     }
 
     private void closeSource(OutgoingSnapshot snapshot) {
@@ -171,9 +139,9 @@ final class SnapshotSender {
 
     void close() {
         closed = true;
-        var upload = snapshotUpload;
-        if (upload != null) {
-            upload.close();
+        var current = delivery;
+        if (current != null) {
+            current.close();
         }
     }
 

@@ -3,7 +3,6 @@ package dev.cetera.peer.rafthttp;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cetera.golang.GoDuration;
-import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.peer.client.PeerHttpClient;
 import dev.cetera.peer.client.PeerUrl;
@@ -16,15 +15,24 @@ import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Streams the body of one snapshot request. The writing thread blocks while the channel is not writable. Guarded by
 /// itself: the writing thread and the connection's event loop share it.
 final class SnapshotUpload {
-    private static final int CHUNK_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 256 * 1024;
+    private static final int MAX_RESPONSE_BYTES = 64 * 1024;
+
+    /// The source of the body, like [dev.cetera.node.SnapshotSource#read].
+    @FunctionalInterface
+    interface Reader {
+        int read(ByteBuffer into) throws IOException;
+    }
 
     /// How long the channel may stay unwritable. The receiver's disk may be slow, but it must make some progress.
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -54,7 +62,7 @@ final class SnapshotUpload {
     }
 
     /// Connects and sends the head of the request.
-    void open(PeerUrl url) throws PeerException, InterruptedException {
+    void open(PeerUrl url, HttpRequest head) throws PeerException, InterruptedException {
         var dialing = peerContext.dialer().dial(loop, url, this::setUp);
         dialing.await();
         if (!dialing.isSuccess()) {
@@ -68,14 +76,14 @@ final class SnapshotUpload {
                 var _ = channel.close();
                 throw new PeerException(failure);
             }
-            var _ = channel.writeAndFlush(peerContext.requests().snapshot(url));
+            var _ = channel.writeAndFlush(head);
         }
     }
 
     private void setUp(Channel opened) {
         opened.pipeline()
                 .addLast(new HttpClientCodec())
-                .addLast(new HttpObjectAggregator(CHUNK_BYTES, true))
+                .addLast(new HttpObjectAggregator(MAX_RESPONSE_BYTES, true))
                 .addLast(new ResponseHandler());
     }
 
@@ -84,7 +92,7 @@ final class SnapshotUpload {
     }
 
     /// Copies the next chunk from the source to the connection. Returns its size, or -1 at the end.
-    int copy(SnapshotSource from) throws IOException, InterruptedException {
+    int copy(Reader from) throws IOException, InterruptedException {
         var chunk = allocate(CHUNK_BYTES);
         boolean transferred = false;
         try {
@@ -138,6 +146,11 @@ final class SnapshotUpload {
             throw new PeerException("received status " + receivedResponse.status() + " before the upload finished: "
                     + PostResponse.line(receivedResponse.text()));
         }
+    }
+
+    /// Returns whether the receiver has given a final response, as opposed to none or to 503.
+    synchronized boolean hasFinalResponse() {
+        return receivedResponse != null && receivedResponse.status() != 503;
     }
 
     /// Returns the response timeout for a body of the given size.

@@ -6,13 +6,16 @@ import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.NodeLimits;
 import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.node.spi.ResumableSource;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
+import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,12 +31,16 @@ final class ScriptedFollower implements AutoCloseable {
     /// @param disk     as the member has left it
     /// @param message  the snapshot that it needs
     /// @param database what comes with it
+    /// @param manifest describes the resumable form of the database
+    /// @param parts    the bytes of that form
     /// @param leader   a member that has everything
     record Scene(
             FakeDisk disk,
             MemberConfig config,
             Message.InstallSnapshot message,
             byte[] database,
+            TransferManifest manifest,
+            byte[] parts,
             InMemoryCluster cluster,
             InMemoryCluster.One leader) {
         long index() {
@@ -42,12 +49,18 @@ final class ScriptedFollower implements AutoCloseable {
 
         /// Three members, of which one is cut off and then needs a snapshot.
         static Scene of(Lagging how) throws Exception {
+            return of(how, NodeLimits.DEFAULTS);
+        }
+
+        /// Like [#of(Lagging)], with limits for the members that wrote the files.
+        static Scene of(Lagging how, NodeLimits sizes) throws Exception {
             var cluster = new InMemoryCluster("a", "b", "c");
             for (var one : cluster.all.values()) {
                 one.config = SteppedEngine.Settings.DEFAULTS
                         .withSnapshotCount(20)
                         .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")
                         .config(one.name, one.peerUrl);
+                one.sizes = sizes;
                 one.start();
             }
             cluster.untilLed();
@@ -77,8 +90,21 @@ final class ScriptedFollower implements AutoCloseable {
             var caught = new ArrayList<Scene>();
             cluster.intercept = outgoing -> {
                 if (caught.isEmpty()) {
+                    var source = (ResumableSource) outgoing.database();
+                    var message = outgoing.message();
+                    var manifest = new TransferManifest(
+                            message.term(), message.snapshot().meta().index(), 7, source.partSizes());
+                    var parts = ByteBuffer.allocate((int) manifest.bytes());
+                    while (source.readParts(parts.position(), parts) > 0) {}
                     caught.add(new Scene(
-                            disk, behind.config, outgoing.message(), read(outgoing), cluster, cluster.leader()));
+                            disk,
+                            behind.config,
+                            message,
+                            read(outgoing),
+                            manifest,
+                            parts.array(),
+                            cluster,
+                            cluster.leader()));
                 }
             };
             cluster.heal();
@@ -142,6 +168,8 @@ final class ScriptedFollower implements AutoCloseable {
     /// The highest index that it has promised to keep.
     long acknowledged;
 
+    final InMemoryCluster.OwnTime time = new InMemoryCluster.OwnTime();
+
     private final Scene scene;
     private boolean compactionDue;
 
@@ -151,7 +179,7 @@ final class ScriptedFollower implements AutoCloseable {
                 disk,
                 scene.config(),
                 _ -> {},
-                NodeEnvironment.of(new InMemoryCluster.OwnTime(), new Ears(), PeerClient.NONE, 1, fatal::add)
+                NodeEnvironment.of(time, new Ears(), PeerClient.NONE, 1, fatal::add)
                         .withWalOptions(new WalOptions(20_000))
                         .withMeters(new NodeMetrics() {
                             @Override

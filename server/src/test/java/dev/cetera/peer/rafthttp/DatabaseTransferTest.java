@@ -7,6 +7,8 @@ import dev.cetera.cluster.Member;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.spi.OutgoingSnapshot;
+import dev.cetera.node.spi.RaftReceiver.Resumption;
+import dev.cetera.node.spi.ResumableSource;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Snapshot;
@@ -20,6 +22,8 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class DatabaseTransferTest {
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -83,6 +87,34 @@ final class DatabaseTransferTest {
         }
     }
 
+    /// A source whose resumable form has the same bytes.
+    private static class Resumable extends Bytes implements ResumableSource {
+        private final byte[] all;
+        volatile boolean verified;
+
+        Resumable(byte[] bytes) {
+            super(bytes, bytes.length);
+            all = bytes;
+        }
+
+        @Override
+        public List<Long> partSizes() {
+            return List.of(size());
+        }
+
+        @Override
+        public int readParts(long position, ByteBuffer into) {
+            int length = (int) Math.min(into.remaining(), all.length - position);
+            into.put(all, (int) position, length);
+            return length == 0 ? -1 : length;
+        }
+
+        @Override
+        public void verify() {
+            verified = true;
+        }
+    }
+
     private static byte[] random(int length) {
         byte[] bytes = new byte[length];
         new Random(4).nextBytes(bytes);
@@ -112,6 +144,54 @@ final class DatabaseTransferTest {
         assertDelivered(source, "2 arrived");
         assertThat(two.inbound.snapshots).containsExactly(message(2));
         assertThat(two.inbound.databases.peek()).isEqualTo(bytes);
+    }
+
+    @Test
+    void aResumableTransferContinuesAfterABrokenConnection() {
+        byte[] bytes = random(8 << 20);
+        var source = new Resumable(bytes) {
+            @Override
+            public int readParts(long position, ByteBuffer into) {
+                if (position == 4 << 20 && two.inbound.offsets.size() <= 1) {
+                    await("bytes are stored", SOON, () -> two.inbound.databaseBytes.sum() > 0);
+                    two.accepted.forEach(channel -> channel.close().syncUninterruptibly());
+                }
+                return super.readParts(position, into);
+            }
+        };
+        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
+        assertDelivered(source, "2 arrived");
+        assertThat(two.inbound.offsets).hasSize(2).last().isNotEqualTo(0L);
+        assertThat(two.inbound.databases.peek()).isEqualTo(bytes);
+        assertThat(source.verified).isFalse();
+    }
+
+    @Test
+    void aSenderVerifiesADatabaseThatWasRejected() {
+        two.inbound.badDatabase = "checksum mismatch";
+        var source = new Resumable(random(1000));
+        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
+        assertDelivered(source, "2 failed");
+        assertThat(two.inbound.offsets).containsExactly(0L);
+        assertThat(source.verified).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 2 arrived", "false, 2 failed"})
+    void nothingIsSentToAReceiverThatHasTheIndexOrALaterTerm(boolean delivered, String outcome) {
+        two.inbound.resumption = delivered ? new Resumption.Delivered() : new Resumption.Stale();
+        var source = new Resumable(random(1000));
+        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
+        assertDelivered(source, outcome);
+        assertThat(two.inbound.snapshots).isEmpty();
+    }
+
+    @Test
+    void aResumableTransferThatNeverBeganIsNotRetried() {
+        two.close();
+        var source = new Resumable(random(1000));
+        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
+        assertDelivered(source, "2 failed");
     }
 
     @Test

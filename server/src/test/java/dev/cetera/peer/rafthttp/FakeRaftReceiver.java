@@ -4,6 +4,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
+import dev.cetera.raftpb.TransferManifest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,6 +32,9 @@ final class FakeRaftReceiver implements RaftReceiver {
     final ConcurrentLinkedQueue<String> delivered = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Message.InstallSnapshot> snapshots = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<byte[]> databases = new ConcurrentLinkedQueue<>();
+    volatile @Nullable Resumption resumption;
+    final ConcurrentLinkedQueue<Long> offsets = new ConcurrentLinkedQueue<>();
+    private final ByteArrayOutputStream parts = new ByteArrayOutputStream();
     final AtomicInteger inletsOpen = new AtomicInteger();
     final AtomicInteger abandoned = new AtomicInteger();
     final LongAdder databaseBytes = new LongAdder();
@@ -86,11 +90,29 @@ final class FakeRaftReceiver implements RaftReceiver {
     }
 
     @Override
+    public Resumption resumption(TransferManifest manifest) throws IOException {
+        if (inletsOpen.get() > 0) {
+            throw new IOException("an earlier connection is open");
+        }
+        var fixed = resumption;
+        return fixed != null ? fixed : new Resumption.From(parts.size());
+    }
+
+    @Override
+    public SnapshotSink resumeSnapshot(Message.InstallSnapshot message, TransferManifest manifest, long offset) {
+        offsets.add(offset);
+        return sink(message, parts);
+    }
+
+    @Override
     public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) {
+        return sink(message, new ByteArrayOutputStream());
+    }
+
+    private SnapshotSink sink(Message.InstallSnapshot message, ByteArrayOutputStream bytes) {
         snapshots.add(message);
         inletsOpen.incrementAndGet();
         return new SnapshotSink() {
-            private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             private boolean finished;
             private boolean closed;
 

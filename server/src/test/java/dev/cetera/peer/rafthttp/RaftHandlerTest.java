@@ -114,6 +114,8 @@ final class RaftHandlerTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             GET  /raft                       | good | 405 | Method Not Allowed       | allow: POST
+            POST /raft/snapshot/offset       | good | 400 | malformed description of a snapshot transfer |
+            POST /raft/snapshot/parts        | good | 400 | malformed description of a snapshot transfer |
             PUT  /raft/snapshot              | good | 405 | Method Not Allowed       | allow: POST
             POST /raft/stream/message/1      | good | 405 | Method Not Allowed       | allow: GET
             GET  /raft/stream/message/1      | X-Etcd-Cluster-ID: 9ae45c0afb30b22d | 412 | incompatible version |

@@ -1,0 +1,127 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.proxy.Conditions;
+import dev.cetera.lab.proxy.Network;
+import dev.cetera.testkit.Evidence;
+import java.io.File;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// New learners are killed in the middle of a snapshot from a Cetera leader, which a slow link holds open.
+@Tag("interop")
+class ResumedTransferInteropTest {
+    private static final Program CETERA = Program.underTest();
+    private static final int KEYS = 200;
+    private static final ByteString VALUE = ByteString.copyFrom(new byte[40_000]);
+
+    /// More than the interval at which a database of this size is synced.
+    private static final long PARTIAL_BYTES = 3 << 20;
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private final Network network = new Network();
+
+    @Test
+    void ceteraResumesWithTheSentIndexAndEtcdDeletesThePartialFiles() throws Exception {
+        var cluster = filledCluster();
+        var leader = cluster.member(0);
+
+        var resuming = interruptedLearner(cluster, "m2");
+        resuming.launch(CETERA);
+        awaitKeys(cluster, resuming);
+        assertThat(Files.readString(leader.log())).contains("resuming database snapshot");
+        assertThat(Files.readString(resuming.log())).doesNotContain("rebuilding the key index");
+        assertThat(status(cluster)).isEmpty();
+        resuming.kill();
+        resuming.launch(Program.etcd("3.7"));
+        awaitKeys(cluster, resuming);
+        resuming.kill();
+        cluster.remove(resuming, leader);
+
+        var handedOver = interruptedLearner(cluster, "m3");
+        handedOver.launch(Program.etcd("3.7"));
+        awaitKeys(cluster, handedOver);
+        assertThat(partialFiles(handedOver)).isEmpty();
+    }
+
+    private Cluster filledCluster() throws Exception {
+        evidence.closing(network);
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--snapshot-count=10"));
+        cluster.start(List.of(CETERA.withFlags("--initial-cluster-release=3.7", "--snapshot-catchup-entries=1")))
+                .introduce(network);
+        var connection = cluster.direct(cluster.member(0));
+        connection.putAll(
+                KEYS,
+                i -> PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("key" + i))
+                        .setValue(VALUE)
+                        .build());
+        // A compaction writes the index to a file.
+        var _ = connection
+                .kv(Cluster.PATIENCE)
+                .compact(CompactionRequest.newBuilder()
+                        .setRevision(KEYS)
+                        .setPhysical(true)
+                        .build());
+        return cluster;
+    }
+
+    private Member interruptedLearner(Cluster cluster, String name) throws Exception {
+        var learner = cluster.addLearner(name, cluster.member(0), network);
+        network.set("m1", name, Conditions.FAIR.withRate(1_500_000));
+        learner.launch(CETERA);
+        cluster.eventually(
+                "the status shows the transfer",
+                () -> status(cluster).stream().anyMatch(line -> line.contains("is receiving a snapshot: ")));
+        cluster.eventually(
+                "a part is stored",
+                () -> partialFiles(learner).stream().anyMatch(file -> file.length() > PARTIAL_BYTES));
+        learner.kill();
+        assertThat(partialFiles(learner)).isNotEmpty();
+        network.heal();
+        return learner;
+    }
+
+    private static List<String> status(Cluster cluster) {
+        return ClusterStatusGrpc.newBlockingStub(
+                        cluster.direct(cluster.member(0)).channel())
+                .get(ClusterStatusRequest.getDefaultInstance())
+                .getActivitiesList();
+    }
+
+    private static List<File> partialFiles(Member member) {
+        return Stream.ofNullable(
+                        member.dataDir().resolve("member/snap").toFile().listFiles())
+                .flatMap(Stream::of)
+                .filter(file -> file.getName().contains("tmp"))
+                .toList();
+    }
+
+    private static void awaitKeys(Cluster cluster, Member member) {
+        var all = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("key"))
+                .setRangeEnd(ByteString.copyFromUtf8("kez"))
+                .setSerializable(true)
+                .setCountOnly(true)
+                .build();
+        cluster.eventually(
+                member.name() + " has all keys",
+                () -> cluster.direct(member).kv(Cluster.PATIENCE).range(all).getCount() == KEYS);
+    }
+}

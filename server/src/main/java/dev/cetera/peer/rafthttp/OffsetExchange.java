@@ -1,0 +1,73 @@
+package dev.cetera.peer.rafthttp;
+
+import dev.cetera.node.spi.RaftReceiver.Resumption;
+import dev.cetera.raftpb.TransferManifest;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.util.concurrent.RejectedExecutionException;
+
+/// Tells a sender where its resumable transfer must begin or continue.
+///
+/// | Status | Meaning |
+/// |---|---|
+/// | 200 | The body is the offset |
+/// | 204 | This member has committed the snapshot's index |
+/// | 409 | The sender's term is over |
+/// | 503 | Ask again later |
+///
+/// Members that cannot resume respond with 404. Confined to the connection's event loop, except [#lookUp].
+final class OffsetExchange implements Exchange {
+    private final HandlerContext context;
+    private final PeerContext peerContext;
+    private final Responder responder;
+    private final TransferManifest manifest;
+
+    OffsetExchange(HandlerContext context, PeerContext peerContext, Responder responder, TransferManifest manifest) {
+        this.context = context;
+        this.peerContext = peerContext;
+        this.responder = responder;
+        this.manifest = manifest;
+    }
+
+    @Override
+    public void content(ByteBuf bytes, End end) {
+        if (end == End.BROKEN || bytes.isReadable()) {
+            responder.refuseAndClose(400, "unexpected request body");
+        } else if (end == End.LAST && !context.tryAcquireDatabase()) {
+            responder.refuse(503, "too many concurrent snapshots");
+        } else if (end == End.LAST) {
+            try {
+                peerContext.files().execute(this::lookUp);
+            } catch (RejectedExecutionException stopping) {
+                context.releaseDatabase();
+                responder.refuse(503, "the member is not serving");
+            }
+        }
+    }
+
+    /// Runs on a thread that may block on the disk.
+    private void lookUp() {
+        Runnable response;
+        try {
+            var resumption = peerContext.inbound().resumption(manifest);
+            response = () -> respond(resumption);
+        } catch (IOException failed) {
+            response = () -> responder.refuse(503, String.valueOf(failed.getMessage()));
+        } finally {
+            context.releaseDatabase();
+        }
+        try {
+            responder.ctx().executor().execute(response);
+        } catch (RejectedExecutionException _) {
+            // An event loop closes its connections when it shuts down.
+        }
+    }
+
+    private void respond(Resumption resumption) {
+        switch (resumption) {
+            case Resumption.From(long offset) -> responder.json(Long.toString(offset));
+            case Resumption.Delivered() -> responder.noContent();
+            case Resumption.Stale() -> responder.refuse(409, "the sender is no longer the leader");
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package dev.cetera.node.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.disk.Fault;
+import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.index.IndexLimits;
+import dev.cetera.mvcc.StoreLimits;
+import dev.cetera.node.engine.ScriptedFollower.Lagging;
+import dev.cetera.node.engine.ScriptedFollower.Scene;
+import dev.cetera.node.spi.CatchUpProgress.Phase;
+import dev.cetera.node.spi.CatchUpProgress.State;
+import dev.cetera.node.spi.NodeLimits;
+import dev.cetera.node.spi.RaftReceiver.Resumption;
+import dev.cetera.raftpb.TransferManifest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// The sender flushes tiny memtables and the receiver does not, so a receiver has the sender's runs only if it took
+/// them.
+class ResumableTransferTest {
+    private static final NodeLimits SMALL_MEMTABLES = NodeLimits.DEFAULTS.withState(NodeLimits.DEFAULTS
+            .state()
+            .withStore(StoreLimits.DEFAULTS.withIndex(new IndexLimits(4, 2000, 256, 1 << 16, 1000, 8))));
+
+    private final Scene scene = Scene.of(Lagging.FOLLOWED, SMALL_MEMTABLES);
+    private final TransferManifest manifest = scene.manifest();
+    private final int databaseBytes = scene.database().length;
+    private final FakeDisk disk = scene.disk().kill();
+    private final ScriptedFollower member = start(disk);
+
+    ResumableTransferTest() throws Exception {
+        assertThat(sentRuns()).isNotEmpty();
+    }
+
+    private ScriptedFollower start(FakeDisk on) throws Exception {
+        var started = new ScriptedFollower(scene, on);
+        started.settle();
+        return started;
+    }
+
+    private int offset(ScriptedFollower receiver) throws IOException {
+        return (int) ((Resumption.From) receiver.engine.resumption(manifest)).offset();
+    }
+
+    /// Sends from the receiver's offset up to `end`, and finishes the transfer if that is all.
+    private void send(ScriptedFollower receiver, byte[] parts, int end) throws IOException {
+        int offset = offset(receiver);
+        try (var sink = receiver.engine.resumeSnapshot(scene.message(), manifest, offset)) {
+            sink.write(ByteBuffer.wrap(parts, offset, end - offset));
+            if (end == parts.length) {
+                sink.finish();
+            }
+        }
+    }
+
+    private void sendAll(ScriptedFollower receiver) throws Exception {
+        send(receiver, scene.parts(), scene.parts().length);
+        receiver.settle();
+    }
+
+    private List<ByteBuffer> sentRuns() {
+        var runs = new ArrayList<ByteBuffer>();
+        int at = databaseBytes;
+        for (long size : manifest.sizes().subList(1, manifest.sizes().size())) {
+            runs.add(ByteBuffer.wrap(scene.parts(), at, (int) size));
+            at += (int) size;
+        }
+        return runs;
+    }
+
+    private List<ByteBuffer> storedRuns(FakeDisk on) {
+        return on.files().entrySet().stream()
+                .filter(file -> file.getKey().toString().endsWith(".run"))
+                .map(file -> ByteBuffer.wrap(file.getValue()))
+                .toList();
+    }
+
+    private static List<String> leftovers(FakeDisk on) throws IOException {
+        return on.list(SteppedEngine.SNAP).stream()
+                .filter(name -> name.contains("tmp") || name.endsWith(".snap.db"))
+                .toList();
+    }
+
+    private void assertInstalled(ScriptedFollower receiver) throws IOException {
+        assertThat(receiver.fatal).isEmpty();
+        assertThat(receiver.engine.appliedIndex()).isEqualTo(scene.index());
+        for (int i = 0; i < 60; i++) {
+            assertThat(receiver.get("key" + i)).isEqualTo("value" + i);
+        }
+    }
+
+    @Test
+    void theSentIndexReplacesTheOldOne() throws Exception {
+        sendAll(member);
+        assertInstalled(member);
+        member.engine.commit();
+        member.settle();
+        assertThat(storedRuns(disk)).containsExactlyInAnyOrderElementsOf(sentRuns());
+        assertThat(leftovers(disk)).isEmpty();
+        assertThat(member.engine.resumption(manifest)).isEqualTo(new Resumption.Delivered());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CRASH", "IO_ERROR", "NO_SPACE"})
+    void afterAFaultAtAnyOperationTheTransferContinuesOrTheIndexIsThere(Fault fault) throws Exception {
+        long before = disk.operations();
+        sendAll(member);
+        int resumed = 0;
+        for (long n = 1; n <= disk.operations() - before; n++) {
+            var failing = scene.disk().kill();
+            var first = start(failing);
+            failing.failAt(failing.operations() + n, fault);
+            try {
+                sendAll(first);
+            } catch (SimulatedCrash | IOException _) {
+                // The transfer was refused, or the member has stopped.
+            }
+            var after = failing.crash();
+            try (var second = start(after)) {
+                if (second.engine.resumption(manifest) instanceof Resumption.From(long offset)) {
+                    resumed += offset > 0 ? 1 : 0;
+                    sendAll(second);
+                }
+                assertInstalled(second);
+                if (fault == Fault.CRASH) {
+                    assertThat(storedRuns(after)).as("crash at " + n).containsAll(sentRuns());
+                }
+            }
+        }
+        if (fault == Fault.CRASH) {
+            assertThat(resumed).isGreaterThan(5);
+        }
+    }
+
+    @Test
+    void aDamagedIndexIsRebuilt() throws Exception {
+        var parts = scene.parts().clone();
+        parts[databaseBytes + 10] ^= 1;
+        send(member, parts, parts.length);
+        member.settle();
+        assertInstalled(member);
+        assertThat(storedRuns(disk)).doesNotContainAnyElementsOf(sentRuns());
+        assertThat(leftovers(disk)).isEmpty();
+    }
+
+    @Test
+    void aDamagedValueIsRejected() throws Exception {
+        var parts = new String(scene.parts(), StandardCharsets.ISO_8859_1)
+                .replace("value17", "value71")
+                .getBytes(StandardCharsets.ISO_8859_1);
+        assertThatThrownBy(() -> send(member, parts, parts.length))
+                .isInstanceOf(CorruptionException.class)
+                .hasMessageContaining("checksum mismatch");
+        assertThat(leftovers(disk)).isEmpty();
+    }
+
+    @Test
+    void aDatabaseWithoutChecksumsIsRejected() {
+        var parts = scene.parts().clone();
+        System.arraycopy(scene.database(), 0, parts, 0, databaseBytes);
+        assertThatThrownBy(() -> send(member, parts, parts.length)).hasMessageContaining("no checksums");
+    }
+
+    @Test
+    void surplusBytesAndAGapAreRejected() throws Exception {
+        var longer = Arrays.copyOf(scene.parts(), scene.parts().length + 1);
+        assertThatThrownBy(() -> send(member, longer, longer.length)).hasMessageContaining("longer than");
+        assertThatThrownBy(() -> member.engine.resumeSnapshot(scene.message(), manifest, 4096))
+                .hasMessageContaining("only 0 are stored");
+        assertThat(leftovers(disk)).isEmpty();
+    }
+
+    @Test
+    void theIndexOfAnIgnoredSnapshotIsDeleted() throws Exception {
+        send(member, scene.parts(), scene.parts().length);
+        sendAll(member);
+        assertInstalled(member);
+        member.engine.commit();
+        member.settle();
+        assertThat(storedRuns(disk)).containsExactlyInAnyOrderElementsOf(sentRuns());
+    }
+
+    @Test
+    void anOpenTransferReportsItsProgressAndExcludesASecondConnection() throws Exception {
+        try (var sink = member.engine.resumeSnapshot(scene.message(), manifest, 0)) {
+            sink.write(ByteBuffer.wrap(scene.parts(), 0, 100));
+            sink.write(ByteBuffer.wrap(scene.parts(), 100, 100));
+            assertThat(member.engine.catchUp().current())
+                    .isEqualTo(new State(Phase.TRANSFER, 100.0 / manifest.bytes(), -1));
+            assertThatThrownBy(() -> offset(member)).hasMessageContaining("still open");
+        }
+        assertThat(member.engine.catchUp().current()).isNull();
+    }
+
+    @Test
+    void aDeposedSenderIsToldToStop() throws Exception {
+        var stale = new TransferManifest(member.engine.status().term() - 1, manifest.index(), 7, manifest.sizes());
+        assertThat(member.engine.resumption(stale)).isEqualTo(new Resumption.Stale());
+    }
+
+    @Test
+    void anInterruptedTransferExpiresAfterFiveMinutes() throws Exception {
+        send(member, scene.parts(), databaseBytes + 1);
+        for (long millis : List.of(0L, 299_000L, 1000L)) {
+            assertThat(offset(member)).isEqualTo(databaseBytes);
+            member.time.advance(millis);
+            member.engine.purge();
+            member.settle();
+        }
+        assertThat(leftovers(disk)).isEmpty();
+    }
+
+    @Test
+    void anotherTransferDeletesAnInterruptedOne() throws Exception {
+        send(member, scene.parts(), databaseBytes);
+        member.receive();
+        member.settle();
+        assertInstalled(member);
+        assertThat(leftovers(disk)).isEmpty();
+    }
+}
