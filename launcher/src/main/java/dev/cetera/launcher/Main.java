@@ -17,7 +17,9 @@ import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.Logs;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.RemovedException;
+import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.tls.ServerNames;
 import dev.cetera.version.Product;
 import dev.cetera.version.Releases;
@@ -55,15 +57,28 @@ public final class Main {
     static final int EXIT_BY_SIGNAL = 128;
 
     private final NodeFactory factory;
+    private final CatchUpProgress progress;
     private final PrintStream out;
     private final PrintStream err;
 
-    Main(NodeFactory factory) {
-        this(factory, stream(FileDescriptor.out), stream(FileDescriptor.err));
+    /// Whether a member is being opened. Read by the signal handler.
+    private volatile boolean opening;
+
+    Main() {
+        this(new CatchUpProgress(TimeSource.system()));
+    }
+
+    private Main(CatchUpProgress progress) {
+        this(Standalone.members(progress), progress, stream(FileDescriptor.out), stream(FileDescriptor.err));
     }
 
     Main(NodeFactory factory, PrintStream out, PrintStream err) {
+        this(factory, new CatchUpProgress(TimeSource.system()), out, err);
+    }
+
+    private Main(NodeFactory factory, CatchUpProgress progress, PrintStream out, PrintStream err) {
         this.factory = factory;
+        this.progress = progress;
         this.out = out;
         this.err = err;
     }
@@ -74,7 +89,7 @@ public final class Main {
 
     static void main(String[] args) {
         ServerNames.acceptAny();
-        int code = new Main(Standalone::openMember).run(List.of(args), System.getenv());
+        int code = new Main().run(List.of(args), System.getenv());
         if (code > EXIT_BY_SIGNAL) {
             Signals.die(code - EXIT_BY_SIGNAL);
         }
@@ -175,12 +190,26 @@ public final class Main {
                 Signals.die(signal); // second signal: exit immediately
             }
             signalled.complete(EXIT_BY_SIGNAL + signal);
+            var state = progress.current();
+            if (opening && state != null && state.phase() == CatchUpProgress.Phase.INDEX) {
+                abortRebuild(signal, logs);
+            }
         });
         int code;
         do {
             code = serveOnce(config, nodes, logs, systemd, signalled);
         } while (code == RESTART);
         return code > EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
+    }
+
+    /// Ends the process during the rebuild of the key index, which may take minutes and continues at the next start.
+    private static void abortRebuild(int signal, Logs logs) {
+        SIGNAL_LOG.notice("received " + Signals.name(signal) + " signal, shutting down...");
+        logs.flush();
+        if (ProcessHandle.current().pid() == 1) {
+            Runtime.getRuntime().halt(0);
+        }
+        Signals.die(signal);
     }
 
     private int serveOnce(
@@ -190,18 +219,24 @@ public final class Main {
             SystemdNotifier systemd,
             CompletableFuture<Integer> signalled) {
         var end = signalled.copy();
+        var stopExtending = systemd.extendStartTimeout(progress::steps);
+        var _ = end.thenRun(stopExtending);
         Cetera cetera;
+        opening = true;
         try {
             cetera = Standalone.start(
                     config, nodes, logs::level, why -> end.complete(exitCode(config, why)), signalled::isDone);
         } catch (IOException | RuntimeException failed) {
+            stopExtending.run();
             if (failed instanceof InterruptedIOException && signalled.isDone()) {
                 return signalled.join();
             }
             LOG.critical(reason(failed));
             return EXIT_FATAL;
+        } finally {
+            opening = false;
         }
-        var _ = cetera.serving().thenRun(systemd::ready);
+        var _ = cetera.serving().thenRun(stopExtending).thenRun(systemd::ready);
         int code = end.join();
         if (code > EXIT_BY_SIGNAL) {
             SIGNAL_LOG.notice("received " + Signals.name(code - EXIT_BY_SIGNAL) + " signal, shutting down...");

@@ -6,7 +6,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Notifies systemd that the server is ready, through the socket that systemd names in the environment. Immutable.
@@ -61,6 +65,16 @@ final class SystemdNotifier {
         } else if (service) {
             LOG.error("forgot to set Type=notify in systemd service file?");
         }
+    }
+
+    /// Extends the start timeout whenever a counter grows, until the returned action is run.
+    Runnable extendStartTimeout(LongSupplier steps) {
+        if (socket == null) {
+            return () -> {};
+        }
+        Consumer<Duration> extend =
+                time -> sendState("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(time), MSG_DONTWAIT);
+        return new StartTimeoutExtender(steps, extend, StartTimeoutExtender.INTERVAL)::close;
     }
 
     /// Notifies systemd that the process is stopping. The notification is optional, so this never blocks.

@@ -2,7 +2,6 @@ package dev.cetera.launcher;
 
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.MemberBuilder;
-import dev.cetera.embed.Standalone;
 import dev.cetera.tls.ServerNames;
 import dev.cetera.training.TrainingCertificates;
 import java.io.IOException;
@@ -60,7 +59,7 @@ final class TrainingRun {
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=default=" + peer);
         Thread.ofPlatform().name("member").start(() -> {
-            new Main(Standalone::openMember).run(flags, Map.of());
+            new Main().run(flags, Map.of());
             Runtime.getRuntime().halt(EXIT_FAILED); // the member exited unexpectedly
         });
         var trainingRun = new TrainingRun(ports.get(0));

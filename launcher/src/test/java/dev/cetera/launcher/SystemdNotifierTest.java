@@ -17,12 +17,17 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -61,6 +66,34 @@ final class SystemdNotifierTest {
         } catch (InterruptedException hurried) {
             throw new AssertionError(hurried);
         }
+    }
+
+    @Test
+    void progressExtendsTheStartTimeout() {
+        var socket = dir.resolve("notify").toString();
+        listenAt(socket, () -> {
+            var stop = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket)).extendStartTimeout(() -> 1);
+            assertThat(next()).isEqualTo("EXTEND_TIMEOUT_USEC=90000000");
+            stop.run();
+        });
+    }
+
+    @Test
+    void stalledStartIsNotExtended() throws InterruptedException {
+        var counters = new ArrayDeque<>(List.of(0L, 0L, 5L, 5L, 5L, 6L, 6L));
+        var extensions = new AtomicInteger();
+        var exhausted = new CountDownLatch(1);
+        LongSupplier steps = () -> {
+            if (counters.size() > 1) {
+                return counters.remove();
+            }
+            exhausted.countDown();
+            return counters.element();
+        };
+        try (var _ = new StartTimeoutExtender(steps, _ -> extensions.incrementAndGet(), Duration.ofMillis(1))) {
+            exhausted.await();
+        }
+        assertThat(extensions).hasValue(2);
     }
 
     @Test

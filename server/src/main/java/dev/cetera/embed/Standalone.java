@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.version.Version;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -35,6 +36,11 @@ public final class Standalone {
             Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
             throws IOException {
         return DiskMember.start(config, metrics, peerAccess, end);
+    }
+
+    /// Like [#openMember], for a member that reports how far it is with a long start.
+    public static NodeFactory members(CatchUpProgress progress) {
+        return (config, metrics, peerAccess, end) -> DiskMember.start(config, metrics, peerAccess, end, progress);
     }
 
     /// Binds the ports and starts the member that `factory` creates.

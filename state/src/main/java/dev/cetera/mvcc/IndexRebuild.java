@@ -33,6 +33,7 @@ final class IndexRebuild implements BulkLoad.Resolver {
     private final BulkLoad load;
     private final DoubleConsumer progress;
     private final RecordSummary summary;
+    private double reported;
 
     IndexRebuild(Snapshot file, BulkLoad load, DoubleConsumer progress) {
         this.file = file;
@@ -65,7 +66,7 @@ final class IndexRebuild implements BulkLoad.Resolver {
             KeyIndex index;
             do {
                 double merged = (double) summary.merged / (summary.records + summary.leased);
-                progress.accept(Math.min(MAX_ESTIMATE, SCAN_SHARE + (1 - SCAN_SHARE) * merged));
+                report(Math.min(MAX_ESTIMATE, SCAN_SHARE + (1 - SCAN_SHARE) * merged));
                 index = load.merge(this);
             } while (index == null);
             progress.accept(1);
@@ -74,6 +75,12 @@ final class IndexRebuild implements BulkLoad.Resolver {
             load.discard();
             throw full;
         }
+    }
+
+    /// Reports a higher fraction each time, so that work which the estimate omits is not taken for a stall.
+    private void report(double estimate) {
+        reported = Math.max(estimate, Math.nextUp(reported));
+        progress.accept(reported);
     }
 
     private void scan() throws IOException {
@@ -89,7 +96,7 @@ final class IndexRebuild implements BulkLoad.Resolver {
             }
             unreportedBytes += version.bytes();
             if (unreportedBytes >= BYTES_PER_REPORT) {
-                progress.accept(SCAN_SHARE * scan.fraction());
+                report(SCAN_SHARE * scan.fraction());
                 unreportedBytes = 0;
             }
         }

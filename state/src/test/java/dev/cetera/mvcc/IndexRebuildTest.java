@@ -117,7 +117,7 @@ class IndexRebuildTest {
         var store = start(written, threads, SMALL);
 
         assertThat(entries(store)).isEqualTo(expected);
-        assertThat(progress).isSorted().endsWith(1.0).containsOnlyOnce(1.0);
+        assertThat(progress).isSorted().endsWith(1.0).doesNotHaveDuplicates();
         while (store.maintain()) {}
         assertThat(written.list(INDEX)).singleElement().asString().endsWith(".run");
         log.clear();

@@ -35,6 +35,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class KeyIndexInteropTest {
     private static final int TXNS = 120;
+
+    /// Enough for a rebuild of seconds, which saves its progress about ten times.
+    private static final int LARGE_TXNS = 1_500;
+
     private static final int TXN_KEYS = 100;
     private static final long LEASE = 7;
     private static final String REBUILD = "rebuilding the key index";
@@ -86,6 +90,52 @@ class KeyIndexInteropTest {
 
         assertThat(start(cetera)).contains(REBUILD, "last written by another program");
         assertThat(contents()).isEqualTo(theirs);
+    }
+
+    @Test
+    void interruptedRebuildContinuesUnlessEtcdHasTakenOver() throws Exception {
+        var etcd = Program.etcd("3.7");
+        var _ = start(etcd);
+        fill(LARGE_TXNS);
+        var expected = hash();
+        member.terminate();
+
+        launchUntilProgressIsSaved();
+        member.kill();
+        var _ = start(etcd);
+        assertThat(hash()).isEqualTo(expected);
+        ctl.ok("put key/10000 detached");
+        var changed = hash();
+        member.terminate();
+
+        launchUntilProgressIsSaved();
+        assertThat(member.terminate()).isEqualTo(143);
+        assertThat(start(cetera)).contains("resuming the rebuild of the key index");
+        assertThat(hash()).isEqualTo(changed);
+        ctl.ok("lease revoke " + LEASE);
+        assertThat(ctl.ok("get --prefix key/ --limit 1 -w fields"))
+                .contains("\"Count\" : " + (LARGE_TXNS * TXN_KEYS / 10 * 9 + 1));
+    }
+
+    private Path rebuildState() {
+        return member.dataDir().resolve("member/index/rebuild");
+    }
+
+    /// Launches Cetera, and returns once its rebuild has written a state other than the one that it found.
+    private void launchUntilProgressIsSaved() throws IOException {
+        long logged = member.logLength();
+        member.launch(cetera, FAST_START);
+        // The stale state is deleted before this line is logged.
+        Await.await(
+                "the rebuild has saved its progress",
+                Cluster.PATIENCE,
+                () -> member.logFrom(logged).contains(REBUILD) && Files.exists(rebuildState()));
+    }
+
+    private int hash() {
+        try (var connection = new RawConnection(member)) {
+            return connection.hash().getHash();
+        }
     }
 
     @Test
@@ -167,12 +217,19 @@ class KeyIndexInteropTest {
         return member.logFrom(logged);
     }
 
-    /// Writes keys, every tenth with the lease, and waits until some are in index files.
+    /// Writes keys, and waits until some are in index files.
     private void fill() {
+        fill(TXNS);
+        Await.await(
+                "the index has a file", Cluster.PATIENCE, () -> !indexFiles().isEmpty());
+    }
+
+    /// Writes keys, every tenth with the lease.
+    private void fill(int txns) {
         try (var connection = new RawConnection(member)) {
             var grant = LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600);
             var _ = connection.lease(Cluster.PATIENCE).leaseGrant(grant.build());
-            for (int i = 0; i < TXNS; i++) {
+            for (int i = 0; i < txns; i++) {
                 var txn = TxnRequest.newBuilder();
                 for (int number = i * TXN_KEYS; number < (i + 1) * TXN_KEYS; number++) {
                     var put = PutRequest.newBuilder()
@@ -184,8 +241,6 @@ class KeyIndexInteropTest {
                 var _ = connection.kv(Cluster.PATIENCE).txn(txn.build());
             }
         }
-        Await.await(
-                "the index has a file", Cluster.PATIENCE, () -> !indexFiles().isEmpty());
     }
 
     private Contents contents() {

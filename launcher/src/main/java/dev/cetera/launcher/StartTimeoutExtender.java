@@ -1,0 +1,41 @@
+package dev.cetera.launcher;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// Extends the supervisor's start timeout for as long as a starting member makes progress. A member that hangs still
+/// times out. Thread-safe.
+final class StartTimeoutExtender implements AutoCloseable {
+    /// systemd's default start timeout.
+    static final Duration EXTENSION = Duration.ofSeconds(90);
+
+    static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private final Thread thread;
+
+    /// Starts a thread that runs until [#close].
+    ///
+    /// @param steps returns a counter that starts at 0 and grows with the progress
+    /// @param extend receives the time that the start may take from now on
+    StartTimeoutExtender(LongSupplier steps, Consumer<Duration> extend, Duration interval) {
+        thread = Thread.ofPlatform().name("start-timeout").daemon().start(() -> {
+            try {
+                for (long seen = 0; ; Thread.sleep(interval)) {
+                    long now = steps.getAsLong();
+                    if (now != seen) {
+                        seen = now;
+                        extend.accept(EXTENSION);
+                    }
+                }
+            } catch (InterruptedException _) {
+                // The start has ended.
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+}
