@@ -4,9 +4,12 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
@@ -17,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +50,9 @@ public final class RotatingFile implements LogOutput {
     private final Executor cleaner;
     private @Nullable OutputStream out;
     private long size;
+
+    /// The identity of the open file.
+    private @Nullable Object fileKey;
     private Instant lastRotation = Instant.EPOCH;
 
     /// Opens the file for appending, and creates its directory if necessary.
@@ -70,13 +77,36 @@ public final class RotatingFile implements LogOutput {
     private OutputStream open() throws IOException {
         if (out == null) {
             Files.createDirectories(path.resolveSibling(""));
-            if (!Files.exists(path)) {
+            try {
                 createPrivate(path);
+            } catch (FileAlreadyExistsException _) {
+                // It keeps its contents and mode.
             }
             size = Files.size(path);
+            // Read first, so that a rename in between causes another reopening, and never hides one.
+            fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
             out = new FileOutputStream(path.toFile(), true);
         }
         return out;
+    }
+
+    /// Closes the file if another program, such as logrotate, has renamed or deleted it, and notices a truncation.
+    private void followPath() throws IOException {
+        var file = out;
+        if (file == null) {
+            return;
+        }
+        try {
+            var named = Files.readAttributes(path, BasicFileAttributes.class);
+            if (Objects.equals(named.fileKey(), fileKey)) {
+                size = named.size();
+                return;
+            }
+        } catch (NoSuchFileException _) {
+            // The next line creates it.
+        }
+        out = null;
+        file.close();
     }
 
     private static void createPrivate(Path file) throws IOException {
@@ -85,6 +115,7 @@ public final class RotatingFile implements LogOutput {
 
     @Override
     public void write(List<Line> lines) throws IOException {
+        followPath();
         for (var line : lines) {
             var bytes = line.text().getBytes(StandardCharsets.UTF_8);
             var file = open();

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Arrays;
+import java.util.List;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,5 +49,28 @@ final class RotatingFileTest {
         try (var in = new GZIPInputStream(Files.newInputStream(dir.resolve(archive)))) {
             assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8)).isEqualTo("one\n");
         }
+    }
+
+    @Test
+    void linesFollowThePathAfterARenameADeleteOrATruncation() throws IOException {
+        var path = dir.resolve("audit.log");
+        try (var file =
+                new RotatingFile(path, new Policy(12, Duration.ZERO, 0, false), Clock.systemUTC(), Runnable::run)) {
+            file.write(List.of(new LogOutput.Line(6, "one\n")));
+            Files.move(path, dir.resolve("audit.log.1"));
+            Files.createFile(path);
+            file.write(List.of(new LogOutput.Line(6, "two\n")));
+            assertThat(path).hasContent("two");
+
+            Files.delete(path);
+            file.write(List.of(new LogOutput.Line(6, "three\n")));
+            assertThat(path).hasContent("three");
+
+            Files.write(path, new byte[0]);
+            file.write(List.of(new LogOutput.Line(6, "four, long\n")));
+            assertThat(path).hasContent("four, long");
+        }
+        assertThat(dir.toFile().list()).containsExactlyInAnyOrder("audit.log", "audit.log.1");
+        assertThat(dir.resolve("audit.log.1")).hasContent("one");
     }
 }
