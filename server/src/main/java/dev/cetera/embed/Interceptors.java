@@ -96,7 +96,8 @@ final class Interceptors implements AutoCloseable {
                     address,
                     settings.get(MemberSetting.DISTRIBUTED_TRACING_SERVICE_NAME),
                     settings.get(MemberSetting.DISTRIBUTED_TRACING_INSTANCE_ID),
-                    settings.get(MemberSetting.DISTRIBUTED_TRACING_SAMPLING_RATE));
+                    settings.get(MemberSetting.DISTRIBUTED_TRACING_SAMPLING_RATE),
+                    System.getenv());
             chain.add(tracing);
             closers.add(tracing::close);
             LOG.info("distributed tracing enabled, exporting to " + address);

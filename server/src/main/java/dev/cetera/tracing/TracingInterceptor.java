@@ -20,6 +20,7 @@ import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -47,18 +48,23 @@ public final class TracingInterceptor implements RequestInterceptor, AutoCloseab
     /// @param address the collector's host and port
     /// @param instanceId empty for none
     /// @param perMillion the share of the requests without a trace context that are sampled
+    /// @param environment may have OpenTelemetry's variables for headers and resource attributes
     /// @throws IllegalArgumentException if the address is malformed
-    public TracingInterceptor(String address, String serviceName, String instanceId, long perMillion) {
-        var exporter =
-                OtlpGrpcSpanExporter.builder().setEndpoint("http://" + address).build();
-        var resource = Resource.getDefault().toBuilder().put("service.name", serviceName);
+    public TracingInterceptor(
+            String address, String serviceName, String instanceId, long perMillion, Map<String, String> environment) {
+        var settings = new OtelSettings(environment);
+        var exporter = OtlpGrpcSpanExporter.builder().setEndpoint(OtelSettings.endpoint(address));
+        settings.headers().forEach(exporter::addHeader);
+        var resource = Resource.getDefault().toBuilder();
+        settings.resourceAttributes().forEach(resource::put);
+        resource.put("service.name", serviceName);
         if (!instanceId.isEmpty()) {
             resource.put("service.instance.id", instanceId);
         }
         this.provider = SdkTracerProvider.builder()
                 .setResource(resource.build())
                 .setSampler(Sampler.parentBased(Sampler.traceIdRatioBased((double) perMillion / MILLION)))
-                .addSpanProcessor(BatchSpanProcessor.builder(exporter)
+                .addSpanProcessor(BatchSpanProcessor.builder(exporter.build())
                         .setScheduleDelay(Duration.ofSeconds(1))
                         .build())
                 .build();
@@ -76,9 +82,11 @@ public final class TracingInterceptor implements RequestInterceptor, AutoCloseab
                 .setStartTimestamp(start)
                 .startSpan();
         if (span.isRecording()) {
-            span.setAttribute("rpc.system", "grpc")
+            // etcd 3.7 has the current names, and earlier releases the older ones.
+            span.setAttribute("rpc.system.name", "grpc")
+                    .setAttribute("rpc.system", "grpc")
                     .setAttribute("rpc.service", String.valueOf(method.getServiceName()))
-                    .setAttribute("rpc.method", String.valueOf(method.getBareMethodName()))
+                    .setAttribute("rpc.method", method.getFullMethodName())
                     .setAttribute(
                             "client.address", request.client().connection().host())
                     .setAttribute("cetera.client", request.client().name());
@@ -96,6 +104,7 @@ public final class TracingInterceptor implements RequestInterceptor, AutoCloseab
     public void completed(ClientRequest request) {
         if (request.stageListener() instanceof Trace trace) {
             var status = request.status();
+            trace.span.setAttribute("rpc.response.status_code", status.getCode().name());
             trace.span.setAttribute("rpc.grpc.status_code", status.getCode().value());
             if (SERVER_ERRORS.contains(status.getCode())) {
                 trace.span.setStatus(StatusCode.ERROR, String.valueOf(status.getDescription()));
