@@ -109,6 +109,11 @@ public enum ProxyCommand {
         if (registers && flags.get(ProxySetting.ADVERTISE_CLIENT_URL).isEmpty()) {
             throw new Flags.BadFlag("invalid advertise-client-url \"\"");
         }
+        boolean hasUser = !flags.get(ProxySetting.RESOLVER_USER).isEmpty();
+        if (hasUser == flags.get(ProxySetting.RESOLVER_PASSWORD_FILE).isEmpty() || (hasUser && !registers)) {
+            throw new Flags.BadFlag(
+                    "--resolver-user and --resolver-password-file need each other and --resolver-prefix");
+        }
     }
 
     /// Rejects incomplete TLS settings, so that a flag that restricts clients is never silently ignored.

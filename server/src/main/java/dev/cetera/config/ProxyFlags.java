@@ -30,6 +30,11 @@ final class ProxyFlags {
                         "Address of this proxy in member lists and in its registration; empty lists the real members."),
                 row(ProxySetting.RESOLVER_PREFIX, "", "Key prefix under which the proxies of a cluster register."),
                 row(ProxySetting.RESOLVER_TTL, "0", "TTL of the registration, in seconds."),
+                row(
+                        ProxySetting.RESOLVER_USER,
+                        "",
+                        "User that registers and lists the proxies if authentication is on."),
+                row(ProxySetting.RESOLVER_PASSWORD_FILE, "", "Path to a file with the password of --resolver-user."),
                 row(ProxySetting.NAMESPACE, "", "Prefix that is added to all keys."),
                 row(ProxySetting.METRICS_ADDR, "", "Additional URLs that serve /metrics and /health."),
                 row(ProxySetting.ENABLE_PPROF, "false", "Serve profiles under /debug/pprof/."),

@@ -13,6 +13,8 @@ public final class ProxySetting {
     public static final Setting<String> ADVERTISE_CLIENT_URL = Setting.text("advertise-client-url");
     public static final Setting<String> RESOLVER_PREFIX = Setting.text("resolver-prefix");
     public static final Setting<Long> RESOLVER_TTL = Setting.signed("resolver-ttl");
+    public static final Setting<String> RESOLVER_USER = Setting.text("resolver-user");
+    public static final Setting<String> RESOLVER_PASSWORD_FILE = Setting.text("resolver-password-file");
     public static final Setting<String> NAMESPACE = Setting.text("namespace");
     public static final Setting<List<Url>> METRICS_ADDR = Setting.urls("metrics-addr");
     public static final Setting<Boolean> ENABLE_PPROF = Setting.bool("enable-pprof");

@@ -50,6 +50,7 @@ class ProxyCommandTest {
                 "gateway start --listen-addr=host:65536 | invalid --listen-addr",
                 "gateway start --retry-delay=-1s | --retry-delay=-1s is negative",
                 "grpc-proxy start --resolver-prefix=p | invalid resolver-ttl 0",
+                "grpc-proxy start --resolver-user=u | --resolver-user and --resolver-password-file need each other and --resolver-prefix",
                 "grpc-proxy start --resolver-ttl=5 | invalid resolver-prefix \"\"",
                 "grpc-proxy start --resolver-ttl=5 --resolver-prefix=p --advertise-client-url= | invalid advertise-client-url",
                 "grpc-proxy start --max-send-bytes=-1 | --max-send-bytes=-1 is out of range",

@@ -80,7 +80,10 @@ public final class GrpcProxy implements AutoCloseable {
             var registration = advertised.isEmpty()
                     ? null
                     : new Registration(
-                            members.upstream,
+                            new ResolverLogin(
+                                    members.upstream,
+                                    flags.get(ProxySetting.RESOLVER_USER),
+                                    flags.get(ProxySetting.RESOLVER_PASSWORD_FILE)),
                             namespace,
                             advertised,
                             flags.get(ProxySetting.RESOLVER_PREFIX),

@@ -19,7 +19,6 @@ import dev.cetera.golang.GoJson;
 import dev.cetera.logs.Log;
 import dev.cetera.proxy.grpc.call.Namespace;
 import dev.cetera.proxy.grpc.call.Payload;
-import dev.cetera.proxy.grpc.call.Upstream;
 import io.grpc.MethodDescriptor;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -40,7 +39,7 @@ final class Registration implements AutoCloseable {
     private static final CallSettings CALL = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
     private static final CallSettings SHORT_CALL = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(1));
 
-    private final Upstream upstream;
+    private final ResolverLogin login;
     private final Member self;
     private final long ttlSeconds;
 
@@ -53,8 +52,8 @@ final class Registration implements AutoCloseable {
     private volatile long lease;
 
     /// @param prefix empty if proxies do not register
-    Registration(Upstream upstream, Namespace namespace, String address, String prefix, long ttlSeconds) {
-        this.upstream = upstream;
+    Registration(ResolverLogin login, Namespace namespace, String address, String prefix, long ttlSeconds) {
+        this.login = login;
         this.ttlSeconds = ttlSeconds;
         this.self =
                 Member.newBuilder().setName(hostName()).addClientURLs(address).build();
@@ -93,7 +92,8 @@ final class Registration implements AutoCloseable {
                         registered = true;
                     }
                 } catch (ExecutionException failed) {
-                    LOG.warning("failed to register " + GoJson.quote(self.getClientURLs(0)) + ": " + failed.getCause());
+                    LOG.warning("failed to register " + GoJson.quote(self.getClientURLs(0)) + ": " + failed.getCause()
+                            + login.hint(failed));
                     delay = RETRY_DELAY;
                 }
                 Thread.sleep(delay);
@@ -109,10 +109,7 @@ final class Registration implements AutoCloseable {
         var once = LeaseGrpc.getLeaseKeepAliveMethod().toBuilder()
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .build();
-        return upstream.call(
-                                once,
-                                LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
-                                CALL)
+        return login.call(once, LeaseKeepAliveRequest.newBuilder().setID(lease).build(), CALL)
                         .get()
                         .getTTL()
                 > 0;
@@ -121,7 +118,7 @@ final class Registration implements AutoCloseable {
     private void register(ByteString registry) throws ExecutionException, InterruptedException {
         if (lease == 0) {
             var grant = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-            lease = upstream.call(LeaseGrpc.getLeaseGrantMethod(), grant, CALL)
+            lease = login.call(LeaseGrpc.getLeaseGrantMethod(), grant, CALL)
                     .get()
                     .getID();
         }
@@ -133,7 +130,7 @@ final class Registration implements AutoCloseable {
                         + GoJson.quote(metadata) + "}"))
                 .setLease(lease)
                 .build();
-        var _ = upstream.call(KVGrpc.getPutMethod(), put, CALL).get();
+        var _ = login.call(KVGrpc.getPutMethod(), put, CALL).get();
         LOG.info("registered " + GoJson.quote(address) + " with " + ttlSeconds + "-second lease");
     }
 
@@ -147,7 +144,7 @@ final class Registration implements AutoCloseable {
                 .setRangeEnd(Namespace.prefixEnd(directory))
                 .setSerializable(true)
                 .build();
-        return upstream.call(KVGrpc.getRangeMethod(), range, SHORT_CALL)
+        return login.call(KVGrpc.getRangeMethod(), range, SHORT_CALL)
                 .handle((response, _) -> encode(response == null ? List.of() : response.getKvsList()));
     }
 
@@ -192,7 +189,7 @@ final class Registration implements AutoCloseable {
         }
         if (lease != 0) {
             var revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
-            var _ = upstream.call(LeaseGrpc.getLeaseRevokeMethod(), revoke, SHORT_CALL)
+            var _ = login.call(LeaseGrpc.getLeaseRevokeMethod(), revoke, SHORT_CALL)
                     .handle((_, _) -> true)
                     .join();
         }

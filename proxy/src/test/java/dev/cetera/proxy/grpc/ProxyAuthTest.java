@@ -21,11 +21,16 @@ import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.embed.RunningMember;
+import dev.cetera.testkit.Await;
 import io.grpc.Channel;
 import io.grpc.Status;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -157,5 +162,39 @@ class ProxyAuthTest {
     @Test
     void aProxyWithoutAnIdentityIsHealthy() {
         await("health", Duration.ofSeconds(60), () -> GrpcProxyTest.health(proxy) == 200);
+    }
+
+    @Test
+    void aProxyRegistersAsItsUserAndLendsItToNoClient(@TempDir Path dir) throws Exception {
+        addUser(root, "registrar");
+        var keys = Permission.newBuilder()
+                .setPermType(Permission.Type.READWRITE)
+                .setKey(bytes("proxies/"))
+                .setRangeEnd(bytes("proxies0"));
+        var _ = AuthGrpc.newBlockingStub(root)
+                .roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName("registrar")
+                        .setPerm(keys)
+                        .build());
+        put(root, "proxies/other.test:2", "{\"Addr\":\"other.test:2\"}");
+
+        try (var registered = new RunningProxy(
+                member.address(),
+                "--advertise-client-url=one.test:1",
+                "--resolver-prefix=proxies",
+                "--resolver-ttl=60",
+                "--resolver-user=registrar",
+                "--resolver-password-file=" + Files.writeString(dir.resolve("password"), "pw\n"))) {
+            var cluster = ClusterGrpc.newBlockingStub(registered.channel());
+            BooleanSupplier listsBoth = () ->
+                    cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersCount() == 2;
+            Await.await("both proxies", Duration.ofSeconds(30), listsBoth::getAsBoolean);
+            changePassword("registrar");
+            Files.writeString(dir.resolve("password"), "new");
+            Await.await("a new token", Duration.ofSeconds(30), listsBoth::getAsBoolean);
+
+            assertThatThrownBy(() -> put(registered.channel(), "proxies/x", ""))
+                    .hasMessageContaining("user name is empty");
+        }
     }
 }
