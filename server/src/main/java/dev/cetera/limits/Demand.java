@@ -19,11 +19,16 @@ final class Demand {
     /// The keys of a request that are looked up; further ones count as new. Admission runs on an event loop.
     private static final int MAX_LOOKUPS = 1024;
 
+    /// Returns the size of a live key, or [KeySizes#ABSENT].
+    interface Sizes {
+        long current(ByteString key) throws IOException;
+    }
+
     private final Message request;
-    private final KeySizes sizes;
+    private final Sizes sizes;
     private int lookups;
 
-    Demand(Message request, KeySizes sizes) {
+    Demand(Message request, Sizes sizes) {
         this.request = request;
         this.sizes = sizes;
     }
@@ -51,11 +56,13 @@ final class Demand {
         return sum(request, prefix, put -> currentSize(put) == KeySizes.ABSENT ? 1 : 0);
     }
 
+    /// Returns whether the response can contain keys of the scope.
     boolean reads(Limit.Scope scope) {
         return Operations.anyMatch(
                 request,
-                operation ->
-                        operation instanceof RangeRequest range && scope.overlaps(range.getKey(), range.getRangeEnd()));
+                operation -> operation instanceof RangeRequest range
+                        && !range.getCountOnly()
+                        && scope.overlaps(range.getKey(), range.getRangeEnd()));
     }
 
     boolean isReadOnly() {
@@ -72,9 +79,7 @@ final class Demand {
 
     private long currentSize(PutRequest put) {
         try {
-            return ++lookups > MAX_LOOKUPS
-                    ? KeySizes.ABSENT
-                    : sizes.current(put.getKey().toByteArray());
+            return ++lookups > MAX_LOOKUPS ? KeySizes.ABSENT : sizes.current(put.getKey());
         } catch (IOException _) {
             return KeySizes.ABSENT; // the store is closed or damaged, which stops the member
         }

@@ -1,6 +1,16 @@
 package dev.cetera.limits;
 
+import com.google.protobuf.UnsafeByteOperations;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.rpc.call.ClientRequest;
+import dev.cetera.rpc.call.Operations;
+import dev.cetera.rpc.call.RangeEncoder;
+import dev.cetera.schema.KeyValue;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /// A limit with the state that enforces it. Thread-safe.
 sealed interface Rule {
@@ -17,10 +27,12 @@ sealed interface Rule {
     default void admitted(Demand demand, long nowNanos) {}
 
     /// `max-bytes` or `max-keys`. A request that adds nothing passes, even above the maximum.
-    record Quota(Limit limit, LongAdder refusals, PrefixSize size) implements Rule {
+    record Quota(Limit limit, LongAdder refusals, PrefixSize size, V2PrefixSize v2Size) implements Rule {
         @Override
         public long used(long nowNanos) {
-            return limit.kind().countsBytes() ? size.get().bytes() : size.get().keys();
+            var v2 = v2Size.get();
+            var total = size.get().plus(v2.keys(), v2.bytes());
+            return limit.kind().countsBytes() ? total.bytes() : total.keys();
         }
 
         @Override
@@ -55,7 +67,7 @@ sealed interface Rule {
         }
     }
 
-    /// `read-bytes-per-second`, which is charged when the response is known. It never refuses a request that writes.
+    /// `read-bytes-per-second`, which is charged when the response is known. It never refuses a write or a count.
     record ReadRate(Limit limit, LongAdder refusals, TokenBucket bucket) implements Rule {
         @Override
         public long used(long nowNanos) {
@@ -65,6 +77,37 @@ sealed interface Rule {
         @Override
         public boolean refuses(Demand demand, long nowNanos) {
             return demand.reads(limit.scope()) && !bucket.hasToken(nowNanos) && demand.isReadOnly();
+        }
+
+        /// Charges the key-values of a response that have the prefix, or all of it if the limit has no prefix.
+        void charge(ClientRequest request, LongSupplier nanos) {
+            var prefix = limit.scope().prefix();
+            if (prefix.isEmpty()) {
+                bucket.take(request.responseBytes(), nanos.getAsLong());
+                return;
+            }
+            Consumer<List<KeyValue>> stored = kvs -> bucket.take(
+                    kvs.stream()
+                            .filter(kv ->
+                                    UnsafeByteOperations.unsafeWrap(kv.key()).startsWith(prefix))
+                            .mapToLong(KeyValue::listedBytes)
+                            .sum(),
+                    nanos.getAsLong());
+            request.observeStreamed(stored);
+            if (request.response() instanceof RangeEncoder range) {
+                stored.accept(range.answer().kvs());
+            } else if (request.message() instanceof TxnRequest txn
+                    && request.response() instanceof TxnResponse result) {
+                Operations.forEachExecuted(
+                        txn,
+                        result,
+                        (_, response) -> bucket.take(
+                                response.getResponseRange().getKvsList().stream()
+                                        .filter(kv -> kv.getKey().startsWith(prefix))
+                                        .mapToLong(kv -> KeyValue.listedBytes(kv.getSerializedSize()))
+                                        .sum(),
+                                nanos.getAsLong()));
+            }
         }
     }
 }

@@ -14,6 +14,10 @@ import dev.cetera.rpc.call.Client;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.Operations;
 import dev.cetera.rpc.call.RequestInterceptor;
+import dev.cetera.rpc.call.V2KeyRequest;
+import dev.cetera.v2.V2Event;
+import dev.cetera.v2.V2Node;
+import dev.cetera.v2.V2Sizes;
 import dev.cetera.watch.Events;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +73,23 @@ public final class Accounting implements RequestInterceptor {
     public void eventsSent(Client client, Events events) {
         var prefix = prefixes.of(UnsafeByteOperations.unsafeWrap(events.firstKey()));
         window.addEvents(System.nanoTime(), client, prefix, events.count(), events.size());
+    }
+
+    @Override
+    public void v2KeyCompleted(V2KeyRequest request, long elapsedNanos, @Nullable V2Event change) {
+        long written = change == null ? 0 : writtenBytes(request.equivalent());
+        window.addRequest(System.nanoTime(), request.client(), prefixes.of(request.key()), elapsedNanos, 0, written);
+    }
+
+    @Override
+    public void v2NodeSent(Client client, V2Node node) {
+        window.addOperation(System.nanoTime(), client, prefixes.of(V2Sizes.key(node.key())), V2Sizes.of(node), 0);
+    }
+
+    @Override
+    public void v2EventSent(Client client, V2Event event) {
+        var node = event.node();
+        window.addEvents(System.nanoTime(), client, prefixes.of(V2Sizes.key(node.key())), 1, V2Sizes.of(node));
     }
 
     TopResponse.Builder report() {

@@ -11,10 +11,16 @@ import static dev.cetera.embed.Requests.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.api.ceterapb.Load;
+import dev.cetera.api.ceterapb.PrefixLoad;
+import dev.cetera.api.ceterapb.TopRequest;
+import dev.cetera.api.ceterapb.UsageGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.v3lockpb.LockGrpc;
 import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.config.Config;
@@ -25,12 +31,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// `--limits-file` on a real member.
 class LimitsTest {
@@ -215,6 +224,70 @@ class LimitsTest {
             write("");
             Await.await("the reload works", SOON, () -> metric(member, "cetera_limits_file_valid", "") == 1);
             var _ = kv.put(put("key", ""));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2000, false", "2000, true", "1000000, false", "1000000, true"})
+    void aReadIsChargedOnlyToThePrefixesOfItsKeys(int valueBytes, boolean inTransaction) throws Exception {
+        try (var member =
+                start("{prefix: /small/, read-bytes-per-second: 100}, {prefix: /large/, read-bytes-per-second: 1}")) {
+            var kv = KVGrpc.newBlockingStub(member.channel());
+            var _ = kv.put(put("/small/a", "1"));
+            for (var key : List.of("/large/a", "/large/b", "/large/c")) {
+                var _ = kv.put(put(key, "v".repeat(valueBytes)));
+            }
+            var all = get("/").toBuilder().setRangeEnd(bytes("0")).build();
+            var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(all));
+            var read = inTransaction ? kv.txn(txn.build()).getResponses(0).getResponseRange() : kv.range(all);
+
+            assertThat(read.getKvsCount()).isEqualTo(4);
+            assertThat(kv.range(get("/small/a")).getCount()).isOne();
+            assertRefused(() -> kv.range(get("/large/a")), "read-bytes-per-second 1 for");
+            assertThat(kv.range(all.toBuilder().setCountOnly(true).build()).getCount())
+                    .isEqualTo(4);
+        }
+    }
+
+    @Test
+    void v2KeysShareTheQuotasAndRatesOfTheirPrefix() throws Exception {
+        var limits =
+                "{prefix: /q/, max-keys: 2}, {prefix: /w/, writes-per-second: 0}, {prefix: /r/, read-bytes-per-second: 1}";
+        try (var member = start(limits)) {
+            var kv = KVGrpc.newBlockingStub(member.channel());
+            var _ = kv.put(put("/q/v3", ""));
+            assertThat(http(member, "PUT /v2/keys/q/_hidden?value=1", "")).startsWith("HTTP/1.1 201");
+            for (var request : List.of("PUT /v2/keys/q/b", "PUT /v2/keys/q/b?dir=true", "POST /v2/keys/q")) {
+                assertThat(http(member, request, "")).startsWith("HTTP/1.1 429").contains("limit exceeded: max-keys 2");
+            }
+            assertRefused(() -> kv.put(put("/q/b", "")), "max-keys 2");
+            assertThat(http(member, "PUT /v2/keys/q/_hidden?value=22", "")).startsWith("HTTP/1.1 200");
+
+            assertThat(http(member, "PUT /v2/keys/w/a?value=1", "")).startsWith("HTTP/1.1 429");
+
+            assertThat(http(member, "PUT /v2/keys/r/a?value=" + "v".repeat(1000), ""))
+                    .startsWith("HTTP/1.1 201");
+            assertThat(http(member, "GET /v2/keys/?recursive=true", "")).startsWith("HTTP/1.1 200");
+            assertThat(http(member, "GET /v2/keys/r/a", "")).startsWith("HTTP/1.1 429");
+            assertThat(http(member, "GET /v2/keys/r", "")).startsWith("HTTP/1.1 429");
+            assertThat(http(member, "GET /v2/keys/q", "")).startsWith("HTTP/1.1 200");
+            assertThat(http(member, "GET /v2/keys/r/a?wait=true&waitIndex=1", ""))
+                    .contains("vvv");
+
+            var top = UsageGrpc.newBlockingStub(member.channel()).top(TopRequest.getDefaultInstance());
+            assertThat(top.getPrefixesList())
+                    .filteredOn(each -> each.getPrefix().equals(bytes("/r/")))
+                    .singleElement()
+                    .extracting(PrefixLoad::getLoad)
+                    .returns(3L, Load::getRequests)
+                    .returns(1004L, Load::getWrittenBytes)
+                    .returns(2008L, Load::getReadBytes)
+                    .returns(1L, Load::getWatchEvents);
+        }
+        try (var member = start(limits)) {
+            Await.await("both stores are measured", SOON, () -> metric(member, "cetera_limit_used", "max-keys") == 2);
+            assertThat(http(member, "DELETE /v2/keys/q?recursive=true", "")).startsWith("HTTP/1.1 200");
+            Await.await("the directory is gone", SOON, () -> metric(member, "cetera_limit_used", "max-keys") == 1);
         }
     }
 }

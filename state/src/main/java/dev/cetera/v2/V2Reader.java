@@ -24,4 +24,7 @@ public interface V2Reader {
 
     /// Returns this member's operation counts and number of watchers, with etcd's names and in etcd's order.
     Map<String, Long> stats();
+
+    /// Returns the sizes of the keys at the current index.
+    V2Sizes sizes();
 }

@@ -302,6 +302,12 @@ public final class V2Store implements V2Reader {
                 : Math.max(0, TreeNode.bytes(pathLength + valueLength) - node.bytes);
     }
 
+    @Override
+    public V2Sizes sizes() {
+        var current = view;
+        return new V2Sizes(current.root, current.index);
+    }
+
     /// Returns whether a directory has children. Unlike a read, this includes hidden ones.
     public boolean hasChildren(String path) {
         return find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren();

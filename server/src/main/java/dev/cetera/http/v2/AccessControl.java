@@ -5,6 +5,7 @@ import dev.cetera.golang.GoBase64;
 import dev.cetera.golang.RawText;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.call.Client;
 import dev.cetera.v2.V2Error;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -52,6 +53,11 @@ final class AccessControl {
                 throw new V2Exception(keyError(DENIED));
             }
         });
+    }
+
+    /// Returns the client of a call that [#requireKey] has accepted, and whose user it has therefore verified.
+    Client client(V2Call call) {
+        return new Client(keys.isEnabled() ? claimedUser(call) : "", call.connection());
     }
 
     private static Reply keyError(String cause) {

@@ -6,11 +6,14 @@ import dev.cetera.golang.RawText;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.V2Metrics;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.call.Client;
+import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.v2.V2Action;
 import dev.cetera.v2.V2Error;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
 import dev.cetera.v2.V2Watcher;
+import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
 /// Serves `/v2/keys`. A write's response is the outcome of its own log entry, never a later read. A quorum read uses a
@@ -20,36 +23,55 @@ final class KeysEndpoint {
     private final AccessControl access;
     private final TimeSource time;
     private final V2Metrics metrics;
+    private final RequestInterceptor interceptor;
 
-    KeysEndpoint(Node node, AccessControl access, TimeSource time, V2Metrics metrics) {
+    KeysEndpoint(Node node, AccessControl access, TimeSource time, V2Metrics metrics, RequestInterceptor interceptor) {
         this.node = node;
         this.access = access;
         this.time = time;
         this.metrics = metrics;
+        this.interceptor = interceptor;
     }
 
     CompletableFuture<Reply> serve(V2Call call) {
         long startNanos = time.nanos();
         var parsed = KeysRequest.parse(call, time.unixNanos());
-        var request = parsed.request();
         var key = call.path().substring(KeysRequest.PREFIX.length());
-        return access.requireKey(call, key, request.getRecursive())
-                .thenCompose(_ -> {
-                    boolean quorum = request.getQuorum() && call.method().equals("GET");
-                    if (request.getWait() && !quorum) {
-                        return CompletableFuture.completedFuture(watch(request));
-                    }
-                    var method = quorum ? "QGET" : call.method();
-                    metrics.received(method);
-                    return execute(request, call.isRead(), quorum)
-                            .thenApply(outcome -> reply(outcome, parsed.noValueOnSuccess()))
-                            .exceptionally(KeysEndpoint::failure)
-                            .thenApply(reply -> {
-                                metrics.completed(method, reply.status(), time.nanos() - startNanos);
-                                return reply;
-                            });
-                })
+        return access.requireKey(call, key, parsed.request().getRecursive())
+                .thenCompose(_ -> serveAuthorized(call, parsed, startNanos))
                 .exceptionally(KeysEndpoint::failure);
+    }
+
+    private CompletableFuture<Reply> serveAuthorized(V2Call call, KeysRequest parsed, long startNanos) {
+        var request = parsed.request();
+        boolean quorum = request.getQuorum() && call.method().equals("GET");
+        boolean isWatch = request.getWait() && !quorum;
+        var observed = V3Equivalent.of(access.client(call), request, isWatch);
+        var refusal = interceptor.admitV2(observed);
+        if (refusal != null || isWatch) {
+            interceptor.v2KeyCompleted(observed, time.nanos() - startNanos, null);
+            return CompletableFuture.completedFuture(
+                    refusal == null ? watch(request, observed.client()) : limited(refusal));
+        }
+        var method = quorum ? "QGET" : call.method();
+        metrics.received(method);
+        return execute(request, call.isRead(), quorum)
+                .whenComplete((outcome, _) -> interceptor.v2KeyCompleted(
+                        observed,
+                        time.nanos() - startNanos,
+                        outcome instanceof V2Outcome.Done(var event) ? event : null))
+                .thenApply(outcome -> reply(outcome, parsed.noValueOnSuccess(), observed.client()))
+                .exceptionally(KeysEndpoint::failure)
+                .thenApply(reply -> {
+                    metrics.completed(method, reply.status(), time.nanos() - startNanos);
+                    return reply;
+                });
+    }
+
+    /// The status is no 5xx, after which clients would evade the limit through another member.
+    private static Reply limited(Status refusal) {
+        var error = new V2Error(V2Error.Code.RAFT_INTERNAL, String.valueOf(refusal.getDescription()), 0);
+        return Reply.error(error).withStatus(429);
     }
 
     private CompletableFuture<V2Outcome> execute(Request request, boolean isRead, boolean quorum) {
@@ -66,7 +88,7 @@ final class KeysEndpoint {
         return node.v2().store().read(RawText.of(request.getPathBytes()), depth, time.unixNanos());
     }
 
-    private Reply watch(Request request) {
+    private Reply watch(Request request, Client client) {
         metrics.watchRequests.increment();
         try {
             var watcher = node.v2()
@@ -76,16 +98,20 @@ final class KeysEndpoint {
                             request.getRecursive(),
                             request.getStream(),
                             request.getSince());
-            return withIndexes(Reply.watch(watcher), watcher.startIndex());
+            return withIndexes(
+                    Reply.watch(new Reply.Watch(watcher, event -> interceptor.v2EventSent(client, event))),
+                    watcher.startIndex());
         } catch (V2Watcher.HistoryClearedException cleared) {
             return Reply.error(cleared.error());
         }
     }
 
-    private Reply reply(V2Outcome outcome, boolean noValueOnSuccess) {
+    private Reply reply(V2Outcome outcome, boolean noValueOnSuccess, Client client) {
         return switch (outcome) {
             case V2Outcome.Listed(var listing, long index) ->
-                withIndexes(Reply.json(200, KeysJson.listing(listing)), index);
+                withIndexes(
+                        Reply.json(200, KeysJson.listing(listing, sent -> interceptor.v2NodeSent(client, sent))),
+                        index);
             case V2Outcome.Done(var event) -> {
                 boolean deleted = event.action() == V2Action.DELETE || event.action() == V2Action.COMPARE_AND_DELETE;
                 var body = noValueOnSuccess && !deleted ? KeysJson.actionOnly(event.action()) : KeysJson.event(event);

@@ -9,15 +9,16 @@ import dev.cetera.v2.V2Node;
 import dev.cetera.v2.V2Store;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.function.Consumer;
 
 /// The JSON of `/v2/keys`, with etcd's field order and omissions. Keys are shown without their namespace. Stateless.
 final class KeysJson {
     private KeysJson() {}
 
     static Body event(V2Event event) {
-        var body = action(event.action()).raw(",\"node\":").append(node(event.node(), Collections.emptyIterator()));
+        var body = action(event.action()).raw(",\"node\":").append(node(event.node()));
         if (event.previous() != null) {
-            body.raw(",\"prevNode\":").append(node(event.previous(), Collections.emptyIterator()));
+            body.raw(",\"prevNode\":").append(node(event.previous()));
         }
         return body.raw("}\n");
     }
@@ -26,8 +27,14 @@ final class KeysJson {
         return action(action).raw("}\n");
     }
 
-    static Body listing(V2Listing listing) {
-        return action(V2Action.GET).raw(",\"node\":").append(node(listing)).raw("}\n");
+    /// Returns the JSON of a read.
+    ///
+    /// @param sent receives each node when its turn to be written comes
+    static Body listing(V2Listing listing, Consumer<V2Node> sent) {
+        return action(V2Action.GET)
+                .raw(",\"node\":")
+                .append(node(listing, sent))
+                .raw("}\n");
     }
 
     static Body error(V2Error error) {
@@ -45,11 +52,17 @@ final class KeysJson {
         return new Body().raw("{\"action\":\"" + action.text() + "\"");
     }
 
-    private static Body node(V2Listing listing) {
-        return node(listing.node(), listing.children());
+    private static Body node(V2Listing listing, Consumer<V2Node> sent) {
+        var node = listing.node();
+        sent.accept(node);
+        return node(node, listing.children(), sent);
     }
 
-    private static Body node(V2Node node, Iterator<V2Listing> children) {
+    private static Body node(V2Node node) {
+        return node(node, Collections.emptyIterator(), _ -> {});
+    }
+
+    private static Body node(V2Node node, Iterator<V2Listing> children, Consumer<V2Node> sent) {
         var body = new Body().raw("{");
         var key = withoutNamespace(node.key());
         if (!key.isEmpty()) {
@@ -76,7 +89,7 @@ final class KeysJson {
 
                 @Override
                 public Body next() {
-                    return node(children.next());
+                    return node(children.next(), sent);
                 }
             });
         }

@@ -3,19 +3,24 @@ package dev.cetera.http.v2;
 import dev.cetera.golang.GoJson;
 import dev.cetera.http.Response;
 import dev.cetera.v2.V2Error;
+import dev.cetera.v2.V2Event;
 import dev.cetera.v2.V2Watcher;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A response of the v2 API. Its body can be written once.
 ///
-/// @param watcher if not null, its events follow the body; the receiver of the reply must close it
+/// @param watch if not null, its events follow the body; the receiver of the reply must close it
 record Reply(
         int status,
         Map<String, String> headers,
         Body body,
-        @Nullable V2Watcher watcher) {
+        @Nullable Watch watch) {
+    /// A watcher, and the observer of the events that are sent from it.
+    record Watch(V2Watcher watcher, Consumer<V2Event> sent) {}
+
     private static final Map<String, String> JSON = Map.of("Content-Type", Response.JSON);
 
     static Reply empty(int status) {
@@ -30,8 +35,8 @@ record Reply(
         return new Reply(status, JSON, body, null);
     }
 
-    static Reply watch(V2Watcher watcher) {
-        return new Reply(200, JSON, new Body(), watcher);
+    static Reply watch(Watch watch) {
+        return new Reply(200, JSON, new Body(), watch);
     }
 
     static Reply text(int status, String text) {
@@ -63,10 +68,10 @@ record Reply(
     Reply with(String header, String value) {
         var more = new HashMap<>(headers);
         more.put(header, value);
-        return new Reply(status, more, body, watcher);
+        return new Reply(status, more, body, watch);
     }
 
     Reply withStatus(int other) {
-        return new Reply(other, headers, body, watcher);
+        return new Reply(other, headers, body, watch);
     }
 }

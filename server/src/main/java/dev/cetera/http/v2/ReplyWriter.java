@@ -5,6 +5,7 @@ import dev.cetera.memory.ClientMemory;
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.v2.V2Event;
 import dev.cetera.v2.V2Watcher;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -14,6 +15,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,7 @@ final class ReplyWriter {
     private final ConnectionDeadline stallDeadline;
     private @Nullable Body body;
     private @Nullable V2Watcher watcher;
+    private Consumer<V2Event> sent = _ -> {};
     private @Nullable Reservation reservation;
     private boolean blocked;
     private boolean scheduled;
@@ -63,7 +66,11 @@ final class ReplyWriter {
     ///
     /// @param overloaded supplies the reply to send instead of a watch that does not fit into the budget
     void write(Reply reply, Supplier<Reply> overloaded) {
-        watcher = reply.watcher();
+        var watch = reply.watch();
+        if (watch != null) {
+            watcher = watch.watcher();
+            sent = watch.sent();
+        }
         if (closed) {
             close();
         } else if (watcher == null) {
@@ -131,6 +138,7 @@ final class ReplyWriter {
         // Streaming clients parse each chunk separately, so a chunk never spans two events.
         var event = pending.isEmpty() && watcher != null ? watcher.poll() : null;
         if (event != null) {
+            sent.accept(event);
             pending.append(KeysJson.event(event));
         }
         if (!pending.isEmpty()) {

@@ -8,7 +8,6 @@ import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.V2Metrics;
 import dev.cetera.node.Node;
-import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.call.Client;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.version.Feature;
@@ -70,7 +69,7 @@ public final class V2Api {
         var authKeys = new AuthKeys(node);
         var passwords = new Passwords(node);
         this.access = new AccessControl(node, authKeys, passwords, explicit);
-        var keys = new KeysEndpoint(node, access, time, metrics);
+        var keys = new KeysEndpoint(node, access, time, metrics, interceptor);
         var members = new MembersEndpoint(node);
         var stats = new StatsEndpoint(node, metrics.appends);
         var users = new UsersEndpoint(authKeys, passwords);
@@ -126,8 +125,8 @@ public final class V2Api {
     }
 
     /// Reports a served request to the interceptor.
-    void completed(ClientConnection connection, V2Call call, Reply reply) {
-        var client = new Client(AccessControl.claimedUser(call), connection);
+    void completed(V2Call call, Reply reply) {
+        var client = new Client(AccessControl.claimedUser(call), call.connection());
         interceptor.v2Completed(client, call.method(), call.path(), reply.status());
     }
 

@@ -1,6 +1,7 @@
 package dev.cetera.http.v2;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.rpc.ClientConnection;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,8 @@ record V2Call(
         ByteString query,
         HttpHeaders headers,
         ByteString body,
-        @Nullable String commonName) {
+        @Nullable String commonName,
+        ClientConnection connection) {
     boolean isRead() {
         return method.equals("GET") || method.equals("HEAD");
     }

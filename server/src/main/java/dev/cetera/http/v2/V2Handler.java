@@ -207,11 +207,11 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
                 refuse(Refusal.TOO_MANY_REQUESTS);
                 return;
             }
-            var call = new V2Call(head.method().name(), path, query, head.headers(), body, commonName());
-            release();
             var connection = ClientConnection.of(ctx.channel().remoteAddress(), TlsState.session(ctx.channel()));
+            var call = new V2Call(head.method().name(), path, query, head.headers(), body, commonName(), connection);
+            release();
             var _ = v2Api.serve(route, call).thenAccept(reply -> {
-                v2Api.completed(connection, call, reply);
+                v2Api.completed(call, reply);
                 reservation.release();
                 try {
                     ctx.executor().execute(() -> write(reply));

@@ -7,9 +7,11 @@ import dev.cetera.node.Caller;
 import dev.cetera.node.StageListener;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.schema.KeyValue;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,7 @@ public final class ClientRequest {
     private final long startNanos = System.nanoTime();
 
     private @Nullable StageListener stages;
+    private @Nullable Consumer<List<KeyValue>> chunks;
     private long endNanos;
     private Status status = Status.OK;
     private @Nullable Object response;
@@ -53,7 +56,7 @@ public final class ClientRequest {
             @Override
             public void done(A value) {
                 complete(Status.OK, value);
-                callback.done(value);
+                callback.done(chunks == null ? value : ObservedRange.in(value, chunks));
             }
 
             @Override
@@ -132,6 +135,12 @@ public final class ClientRequest {
     /// [dev.cetera.apply.ResponseOutline].
     public long streamedBytes(int operation) {
         return response instanceof StreamedResponse<?> streamed ? streamed.missingBytes(operation) : 0;
+    }
+
+    /// Adds an observer of the key-values that [#response] lacks, which it receives while they are sent. Only
+    /// [RequestInterceptor#completed] may call it.
+    public void observeStreamed(Consumer<List<KeyValue>> observer) {
+        chunks = chunks == null ? observer : chunks.andThen(observer);
     }
 
     /// Returns the encoded size of the response, or 0 if that is unknown.

@@ -1,5 +1,7 @@
 package dev.cetera.rpc.call;
 
+import dev.cetera.v2.V2Event;
+import dev.cetera.v2.V2Node;
 import dev.cetera.watch.Events;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -31,6 +33,32 @@ record InterceptorChain(List<RequestInterceptor> interceptors) implements Reques
         for (var interceptor : interceptors) {
             interceptor.eventsSent(client, events);
         }
+    }
+
+    @Override
+    public @Nullable Status admitV2(V2KeyRequest request) {
+        for (var interceptor : interceptors) {
+            var refusal = interceptor.admitV2(request);
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public void v2KeyCompleted(V2KeyRequest request, long elapsedNanos, @Nullable V2Event change) {
+        interceptors.forEach(interceptor -> interceptor.v2KeyCompleted(request, elapsedNanos, change));
+    }
+
+    @Override
+    public void v2NodeSent(Client client, V2Node node) {
+        interceptors.forEach(interceptor -> interceptor.v2NodeSent(client, node));
+    }
+
+    @Override
+    public void v2EventSent(Client client, V2Event event) {
+        interceptors.forEach(interceptor -> interceptor.v2EventSent(client, event));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.cetera.rpc.call;
 
+import dev.cetera.v2.V2Event;
+import dev.cetera.v2.V2Node;
 import dev.cetera.watch.Events;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -24,7 +26,23 @@ public interface RequestInterceptor {
     /// Called for each watch response that has events.
     default void eventsSent(Client client, Events events) {}
 
-    /// Called when a request to the v2 API has been served. The client's user is the one that it claims to be.
+    /// As [#admit], for a v2 key.
+    default @Nullable Status admitV2(V2KeyRequest request) {
+        return null;
+    }
+
+    /// As [#completed], for a v2 key.
+    ///
+    /// @param change what a successful write has done; otherwise null
+    default void v2KeyCompleted(V2KeyRequest request, long elapsedNanos, @Nullable V2Event change) {}
+
+    /// Called for each key or directory in the response to a v2 read, while it is sent.
+    default void v2NodeSent(Client client, V2Node node) {}
+
+    /// Called for each event of a v2 watch.
+    default void v2EventSent(Client client, V2Event event) {}
+
+    /// Called when any request to the v2 API has been served. The client's user is the one that it claims to be.
     ///
     /// @param path the decoded path, as [dev.cetera.golang.RawText]
     default void v2Completed(Client client, String method, String path, int status) {}

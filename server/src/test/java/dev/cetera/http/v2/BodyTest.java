@@ -37,9 +37,9 @@ final class BodyTest {
             var _ = store.set("/1/" + i % 3 + "/" + i, "v".repeat(i));
         }
         var listing = ((V2Outcome.Listed) store.read("/1", V2Store.Depth.TREE, 0)).listing();
-        var whole = drain(KeysJson.listing(listing), 1 << 20);
+        var whole = drain(KeysJson.listing(listing, _ -> {}), 1 << 20);
         var root = JsonParser.parseString(whole).getAsJsonObject().getAsJsonObject("node");
         assertThat(root.getAsJsonArray("nodes")).hasSize(3);
-        assertThat(drain(KeysJson.listing(listing), 7)).isEqualTo(whole);
+        assertThat(drain(KeysJson.listing(listing, _ -> {}), 7)).isEqualTo(whole);
     }
 }
