@@ -55,6 +55,14 @@ groups:
           runbook_url: docs/monitoring.md#a-slow-member
   - name: cetera-members
     rules:
+      # All other alerts on members need their metrics, so this one takes their place. It selects jobs as etcd's rules do.
+      - alert: CeteraMembersDown
+        expr: max by (namespace, job) (up{job=~".+",job=~".*etcd.*",job!~".*(cetera|etcd).*backup"}) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No member of {{ $labels.job }} responds.'
+          runbook_url: docs/troubleshooting.md
       - alert: CeteraNoLeader
         expr: etcd_server_has_leader{job=~".+"} == 0
         for: 1m
@@ -96,15 +104,23 @@ groups:
           runbook_url: docs/security.md#rotating-certificates
   - name: cetera-backup
     rules:
-      # Resolves a day after the last recorder was seen.
+      # A job is a recorder's by its name, by its metrics of the last day, or by this alert while it has a target. A
+      # recorder that never connects does not count, because it may be exiting at each start.
       - alert: CeteraBackupRecorderDown
         expr: |-
-          count by (namespace, job) (last_over_time(cetera_backup_revision{job=~".+"}[1d]))
-            unless count by (namespace, job) (cetera_backup_revision{job=~".+"})
+          (
+            group by (namespace, job) (up{job=~".+",job=~".*(cetera|etcd).*backup"})
+            or group by (namespace, job) (last_over_time(cetera_backup_revision{job=~".+"}[1d]))
+            or group by (namespace, job) (ALERTS{job=~".+",alertname="CeteraBackupRecorderDown"})
+              and group by (namespace, job) (up{job=~".+"})
+          ) unless group by (namespace, job) (
+            cetera_backup_revision{job=~".+"}
+              unless (cetera_backup_connected{job=~".+"} == 0 unless cetera_backup_standby{job=~".+"} == 1)
+          )
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'No backup recorder of {{ $labels.job }} responds.'
+          summary: 'No backup recorder of {{ $labels.job }} is recording.'
           runbook_url: docs/backup.md#run-it-as-a-service
       - alert: CeteraBackupLagging
         expr: cetera_backup_lag_seconds{job=~".+"} > 10
@@ -123,8 +139,13 @@ groups:
         annotations:
           summary: 'The backup of {{ $labels.instance }} has no snapshot from the last 2 hours.'
           runbook_url: docs/backup.md#monitor
+      # Lasts an hour. A recorder usually finds a gap before its first scrape, and increase() ignores a first value.
       - alert: CeteraBackupGap
-        expr: increase(cetera_backup_gaps_total{job=~".+"}[1h]) > 0
+        expr: |-
+          time() - (max_over_time(cetera_backup_last_gap_timestamp_seconds{job=~".+"}[1h]) > 0) < 3600
+          or increase(cetera_backup_gaps_total{job=~".+"}[1h]) > 0
+          or (max_over_time(cetera_backup_gaps_total{job=~".+"}[1h]) > 0
+            unless last_over_time(cetera_backup_gaps_total{job=~".+"}[10m] offset 1h))
         labels: {severity: warning}
         annotations:
           summary: 'The backup of {{ $labels.instance }} has missed revisions and started a new chain.'
@@ -154,8 +175,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot reload its limits file and keeps the previous limits.'
           runbook_url: docs/usage.md#limits
+      # Lasts 15 minutes. The second term finds the lines that were dropped before the first scrape.
       - alert: CeteraAuditLinesDropped
-        expr: increase(cetera_audit_dropped_lines_total{job=~".+"}[15m]) > 0
+        expr: |-
+          increase(cetera_audit_dropped_lines_total{job=~".+"}[15m]) > 0
+          or (max_over_time(cetera_audit_dropped_lines_total{job=~".+"}[15m]) > 0
+            unless last_over_time(cetera_audit_dropped_lines_total{job=~".+"}[10m] offset 15m))
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has dropped lines of its audit log.'

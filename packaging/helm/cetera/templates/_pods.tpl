@@ -40,7 +40,10 @@ app.kubernetes.io/name: cetera-{{ index . 1 }}
 app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
 {{- end -}}
 
-{{/* The variables with which ceteractl authenticates. The pod must mount the client secret. */}}
+{{/*
+The variables with which ceteractl authenticates. The pod must mount the client secret.
+With optionalSecrets in the context, it starts even if the password's secret does not exist.
+*/}}
 {{- define "cetera.clientEnv" -}}
 {{- if include "cetera.tlsSecret" (list . "client") }}
 - {name: ETCDCTL_CACERT, value: /etc/cetera/client/ca.crt}
@@ -53,7 +56,7 @@ app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
 - {name: ETCDCTL_USER, value: root}
 - name: ETCDCTL_PASSWORD
   valueFrom:
-    secretKeyRef: {name: {{ . | quote }}, key: password}
+    secretKeyRef: {name: {{ . | quote }}, key: password{{ if $.optionalSecrets }}, optional: true{{ end }}}
 {{- end }}
 - {name: ETCDCTL_DIAL_TIMEOUT, value: 30s}
 - {name: ETCDCTL_COMMAND_TIMEOUT, value: 30s}

@@ -2,7 +2,8 @@
 {{- $name := include "cetera.name" . -}}
 {{- range $side, $tls := .Values.tls -}}
 {{- if $tls.certManager -}}
-{{- if not ($.Capabilities.APIVersions.Has "cert-manager.io/v1") -}}
+{{- /* Without an API server, the lookup is empty and the APIs are unknown. */ -}}
+{{- if and (not ($.Capabilities.APIVersions.Has "cert-manager.io/v1")) (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "") -}}
 {{- fail (printf "tls.%s.certManager needs cert-manager, but the API cert-manager.io/v1 is missing" $side) -}}
 {{- end -}}
 {{- $ca := printf "%s-%s-ca" $name $side -}}

@@ -2,6 +2,9 @@
 Removes the highest members from the cluster before their pods are deleted. The job reads the old count when it runs,
 because a rollback uses the hooks as they were rendered for its target. An upgrade skips it if the live StatefulSet
 shows that no member leaves.
+
+Tools that only render the chart also run this job before the first installation, when the objects that it refers to may
+not exist. Every reference is therefore optional, and without an old count the job does nothing.
 */ -}}
 {{- $count := include "cetera.liveCount" . | int -}}
 {{- $skipped := and (gt $count 0) (le $count (int .Values.replicaCount)) -}}
@@ -41,7 +44,7 @@ spec:
                 configMapKeyRef: {name: {{ include "cetera.name" . }}-members, key: count, optional: true}
             - name: ETCDCTL_ENDPOINTS
               value: {{ include "cetera.endpoints" . }}
-            {{- include "cetera.clientEnv" . | trim | nindent 12 }}
+            {{- include "cetera.clientEnv" (merge (dict "optionalSecrets" true) .) | trim | nindent 12 }}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
             limits: {memory: 256Mi}
@@ -54,7 +57,6 @@ spec:
         - name: tmp
           emptyDir: {}
         {{- with $tls }}
-        # Optional, because tools that render the chart also run this job before the first installation.
         - name: client-tls
           secret: {secretName: {{ . | quote }}, optional: true}
         {{- end }}

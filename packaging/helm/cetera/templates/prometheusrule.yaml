@@ -7,6 +7,20 @@
 {{- with .Values.prometheusRule.runbookBaseUrl }}
 {{- $rules = replace "runbook_url: " (printf "runbook_url: %s/" (trimSuffix "/" .)) $rules }}
 {{- end }}
+{{- /* The chart knows which jobs must exist, so these alerts also fire if a job has never had a target. */}}
+{{- $absent := printf "absent(%%s{namespace=%q,job=\"%s-%%s\"})" .Release.Namespace (include "cetera.name" .) }}
+{{- $expected := dict "CeteraMembersDown" (printf $absent "up" "etcd") }}
+{{- if (.Values.backup).to }}
+{{- $_ := set $expected "CeteraBackupRecorderDown" (printf $absent "cetera_backup_revision" "backup") }}
+{{- end }}
+{{- $spec := fromYaml $rules }}
+{{- range $spec.groups }}
+{{- range $rule := .rules }}
+{{- with get $expected $rule.alert }}
+{{- $_ := set $rule "expr" (printf "%s\nor %s" $rule.expr .) }}
+{{- end }}
+{{- end }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -15,5 +29,5 @@ metadata:
     {{- with .Values.prometheusRule.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-spec: {{- $rules | fromYaml | toYaml | nindent 2 }}
+spec: {{- toYaml $spec | nindent 2 }}
 {{- end }}

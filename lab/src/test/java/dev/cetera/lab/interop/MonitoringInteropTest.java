@@ -253,6 +253,7 @@ class MonitoringInteropTest {
         var selectors = groups("(\\w+\\{[^}]*})", String.join("\n", expressions));
         // etcd's rules aggregate over this label.
         selectors.add("etcd_network_peer_sent_failures_total{To!=''}");
+        selectors.removeIf(selector -> selector.startsWith("ALERTS"));
         var absent = new ArrayList<String>();
         for (var selector : selectors) {
             if (prometheus.query(selector).isEmpty()) {
@@ -300,7 +301,7 @@ class MonitoringInteropTest {
                     scheme: https
                     tls_config: {ca_file: '%s', cert_file: '%s', key_file: '%s'}
                     static_configs: [{targets: %s}]
-                  - job_name: backup
+                  - job_name: cetera-backup
                     static_configs: [{targets: ['%s']}]
                 """.formatted(ALERTS, etcdAlerts, tls.authority(), tls.certificate(), tls.key(), members, recorder);
     }

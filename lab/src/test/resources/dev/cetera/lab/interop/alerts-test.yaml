@@ -221,7 +221,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: db}
             exp_annotations:
-              summary: No backup recorder of db responds.
+              summary: No backup recorder of db is recording.
               runbook_url: docs/backup.md#run-it-as-a-service
   - interval: 1m
     input_series:
@@ -279,8 +279,8 @@ tests:
               runbook_url: docs/backup.md#check
   - interval: 1m
     input_series:
-      - {series: 'cetera_backup_gaps_total{job="db",instance="a"}', values: 1x10}
-    alert_rule_test: [{alertname: CeteraBackupGap, eval_time: 10m, exp_alerts: []}]
+      - {series: 'cetera_backup_gaps_total{job="db",instance="a"}', values: 1x70}
+    alert_rule_test: [{alertname: CeteraBackupGap, eval_time: 70m, exp_alerts: []}]
 
   - interval: 1m
     input_series:
@@ -352,5 +352,23 @@ tests:
               runbook_url: docs/usage.md#audit-log
   - interval: 1m
     input_series:
-      - {series: 'cetera_audit_dropped_lines_total{job="db",instance="a"}', values: 7x10}
-    alert_rule_test: [{alertname: CeteraAuditLinesDropped, eval_time: 10m, exp_alerts: []}]
+      - {series: 'cetera_audit_dropped_lines_total{job="db",instance="a"}', values: 7x20}
+    alert_rule_test: [{alertname: CeteraAuditLinesDropped, eval_time: 20m, exp_alerts: []}]
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="etcd",instance="a"}', values: 0x10}
+    alert_rule_test:
+      - alertname: CeteraMembersDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations:
+              summary: No member of etcd responds.
+              runbook_url: docs/troubleshooting.md
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="etcd",instance="a"}', values: 0x10}
+      - {series: 'up{job="etcd",instance="b"}', values: 1x10}
+      - {series: 'up{job="etcd-backup",instance="c"}', values: 0x10}
+    alert_rule_test: [{alertname: CeteraMembersDown, eval_time: 10m, exp_alerts: []}]

@@ -22,6 +22,7 @@ public final class RecorderMetrics {
     private volatile boolean standby;
     private volatile long clusterRevision;
     private volatile long snapshotMillis;
+    private volatile long gapMillis;
     private volatile boolean connected;
 
     /// Adds the metrics of an archive, and counts a revision as durable only when it is [#stored].
@@ -78,6 +79,7 @@ public final class RecorderMetrics {
 
     void countGap() {
         gaps.incrementAndGet();
+        gapMillis = System.currentTimeMillis();
     }
 
     void countSnapshotFailure() {
@@ -109,6 +111,10 @@ public final class RecorderMetrics {
                         "Time of the current chain's newest snapshot; 0 for none.",
                         seconds(snapshotMillis))
                 + metric("snapshot_failures_total", "Snapshots that failed.", snapshotFailures.get())
+                + metric(
+                        "last_gap_timestamp_seconds",
+                        "Time at which this process last found a gap; 0 for never.",
+                        seconds(gapMillis))
                 + metric("gaps_total", "Gaps in the log, each of which started a new chain.", gaps.get());
     }
 

@@ -1,19 +1,24 @@
 package dev.cetera.lab.interop.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonElement;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.limits.LimitsFile;
 import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the Helm chart renders for alerts, the dashboard and limits.
 @Tag("interop")
@@ -65,6 +70,77 @@ class ChartMonitoringInteropTest {
         assertThat(helm(RULES, "--set=backup.to=s3://backups/a").result())
                 .containsOnlyOnce(jobLabel + ": db-cetera-etcd\n")
                 .contains("kind: Service\nmetadata:\n  name: db-cetera-backup\n");
+    }
+
+    @Test
+    void aJobThatNeverHadATargetRaisesAnAlertUntilItHasOne() throws Exception {
+        var rules = Yaml.at(render("prometheusrule", RULES + ",backup.to=s3://backups/a"), "spec");
+        var cases = new AlertCases();
+        cases.lasts("CeteraMembersDown", "up{namespace='prod',job='db-cetera-etcd'} _ 1");
+        cases.lasts("CeteraBackupRecorderDown", "cetera_backup_revision{namespace='prod',job='db-cetera-backup'} _ 1");
+        cases.run(evidence.directory(), rules.toString());
+
+        assertThat(render("prometheusrule", RULES).toString()).doesNotContain("absent(cetera_backup");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{user: batch, writes-per-second: 0.5}",
+                "{user: batch, writes-per-second: -1}",
+                "{user: batch, max-bytes: 1GiB}",
+                "{user: '', writes-per-second: 1}",
+                "{prefix: /a/, max-bytes: 200mb}",
+                "{prefix: /a/, max-keys: 1k}",
+                "{address: 10.0.0.0/8, writes-per-second: 5}",
+                "{prefix: /a/}",
+                "{max-keys: 1}",
+                "{prefix: /a/, max-keys: 1}, {prefix: /a/, max-keys: 2}"
+            })
+    void helmRefusesTheLimitsThatAMemberRefuses(String entries) throws Exception {
+        var values = Files.writeString(evidence.directory().resolve("values.yaml"), "limits: [" + entries + "]");
+
+        assertThatThrownBy(() -> LimitsFile.load(values)).hasMessageContaining("line 1");
+        var refused = helm("--values=" + values);
+        assertThat(refused.exitCode()).isOne();
+        assertThat(refused.log()).contains("limits");
+    }
+
+    @Test
+    void aMemberLoadsTheLimitsThatHelmAccepts() throws Exception {
+        var values = Files.writeString(evidence.directory().resolve("values.yaml"), """
+                limits:
+                  - {prefix: "", max-bytes: 1.5 GB, max-keys: 100000000000}
+                  - {address: "::1", user: a, prefix: "1", read-bytes-per-second: 1024, writes-per-second: "0"}
+                  - {address: 10.0.0.7, writes-per-second: 5}
+                """);
+        var text = Yaml.at(render("limits", "--values=" + values), "data")
+                .getAsJsonObject()
+                .get("limits.yaml");
+
+        assertThat(LimitsFile.load(Files.writeString(values, text.getAsString())))
+                .hasSize(5);
+    }
+
+    /// Tools such as Argo CD run the job before they create anything, and may know nothing of the cluster's APIs.
+    @Test
+    void theRenderedHookNeedsNothingThatTheFirstSyncCreates() throws Exception {
+        var pod = Yaml.at(
+                render("leave", "--set=auth.rootSecretName=root,tls.client.certManager=true"), "spec.template.spec");
+        var references = Pattern.compile("\"(secret|secretKeyRef|configMapKeyRef)\":\\{[^}]*}")
+                .matcher(pod.toString());
+
+        assertThat(references.results().map(MatchResult::group))
+                .hasSize(3)
+                .allMatch(each -> each.contains("\"optional\":true"));
+        assertThat(Job.run(
+                        evidence.directory(),
+                        "env",
+                        "-i",
+                        "/bin/bash",
+                        "-ec",
+                        Yaml.text(pod, "containers.0.command.2")))
+                .isEmpty();
     }
 
     @Test
