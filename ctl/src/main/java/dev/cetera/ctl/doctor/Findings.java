@@ -72,6 +72,11 @@ final class Findings {
         add(Severity.INFO, Check.NOT_CHECKED, member, message, remedy);
     }
 
+    /// Records a check that root could have run. The examination is then incomplete, and must not end as healthy.
+    void denied(String member, String message) {
+        add(Severity.WARNING, Check.NOT_CHECKED, member, message, Remedies.USE_ROOT);
+    }
+
     /// Whether a member has an unsafe finding of one of these checks.
     boolean isUnsafe(String member, Check... checks) {
         var ids = Stream.of(checks).map(Check::id).toList();

@@ -157,7 +157,7 @@ final class HashCheck {
 
     private static void reportFailure(MemberState member, RpcException failure, Findings findings) {
         if (ClusterClient.isDenied(failure)) {
-            findings.notChecked(Findings.CLUSTER, "hashes: only root may request them", Remedies.USE_ROOT);
+            findings.denied(Findings.CLUSTER, "hashes: only root may request them");
         } else if (ClusterClient.is(failure, Refusal.NOT_SUPPORTED_FOR_LEARNER)) {
             findings.notChecked(member.name(), "its hash: a learner does not report one", "");
         } else {

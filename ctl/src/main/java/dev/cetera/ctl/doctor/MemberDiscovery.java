@@ -172,10 +172,7 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
 
     private void reportHidden(MemberState member) {
         if (member.status() == null) {
-            findings.notChecked(
-                    member.name(),
-                    "this user may not read its status; its metrics were used instead",
-                    Remedies.USE_ROOT);
+            findings.denied(member.name(), "this user may not read its status; its metrics were used instead");
         }
         if (member.metrics().samples().isEmpty()) {
             findings.notChecked(

@@ -215,8 +215,7 @@ final class ReleaseChecks {
             if (ClusterClient.is(e, Refusal.DOWNGRADE_IN_PROGRESS)) {
                 downgradeEnabled(null, findings);
             } else if (ClusterClient.isDenied(e)) {
-                findings.notChecked(
-                        Findings.CLUSTER, "whether a downgrade is enabled: only root may ask", Remedies.USE_ROOT);
+                findings.denied(Findings.CLUSTER, "whether a downgrade is enabled: only root may ask");
             }
         }
     }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,9 @@ final class LeaveCommand {
                         .build())
                 .toList();
         var id = MemberArgument.find(session, argument, members);
+        if (id == null) {
+            id = unstartedAt(status, argument);
+        }
         if (id != null) {
             new LeaveCommand(session, id).leave(status);
         } else if (session.flags().is("if-present")) {
@@ -65,6 +69,17 @@ final class LeaveCommand {
         } else {
             throw MemberArgument.unknown(argument, members);
         }
+    }
+
+    /// Returns the only member that has no name yet and whose peer URL has this host, or one whose first label it is.
+    /// `--if-present` would otherwise report success while that member stays.
+    static @Nullable Long unstartedAt(ClusterStatusResponse status, String name) {
+        var host = Pattern.compile("://" + Pattern.quote(name) + "[.:]");
+        var found = status.getMembersList().stream()
+                .filter(member -> member.getName().isEmpty()
+                        && member.getPeerURLsList().stream().anyMatch(host.asPredicate()))
+                .toList();
+        return found.size() == 1 && !name.matches("\\d+") ? found.getFirst().getID() : null;
     }
 
     private void leave(ClusterStatusResponse first) throws CommandException, IOException, InterruptedException {

@@ -277,7 +277,10 @@ class LiveDoctorInteropTest {
         assertThat(asRoot.of("not-checked")).isEmpty();
 
         var asReader = ctl.with("--user=reader:secret").doctor("");
-        assertThat(asReader.faults()).isEqualTo(asRoot.faults());
+        assertThat(asReader.faults())
+                .containsAll(asRoot.faults())
+                .anyMatch(fault -> fault.startsWith("WARNING not-checked"))
+                .allMatch(fault -> asRoot.faults().contains(fault) || fault.startsWith("WARNING not-checked"));
         assertThat(asReader.messages("not-checked")).contains("hashes: only root may request them");
 
         var rejected = ctl.with("--user=root:wrong").run("cluster doctor");
