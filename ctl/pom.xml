@@ -92,11 +92,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
-      <version>${awssdk.version}</version>
-    </dependency>
-    <dependency>
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-testkit</artifactId>
       <version>${project.version}</version>

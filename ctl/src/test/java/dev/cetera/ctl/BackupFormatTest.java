@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -188,5 +190,54 @@ final class BackupFormatTest {
         assertThat(result.err()).contains(message);
         assertThat(result.code()).isEqualTo(code);
         assertThat(data.getParent()).doesNotExist();
+    }
+
+    @Test
+    void aNewestChainWithoutASnapshotFailsVerifyAndTheLatestRestore() throws IOException {
+        Files.delete(backup.resolve("00000002-0000000000000000009-20261226T132018.640Z.db"));
+        var problem = "chain 2 has no snapshot, so its revisions up to 10 cannot be restored";
+
+        for (var words : List.of("verify", "verify -w json", "verify --to-latest")) {
+            var verified = backup(words);
+            assertThat(verified.code()).isEqualTo(3);
+            assertThat(verified.out()).contains(problem);
+        }
+        var refused = backup("restore --to-latest");
+        assertThat(refused.code()).isEqualTo(3);
+        assertThat(refused.err()).contains(problem, "add --chain 1");
+        assertThat(data.getParent()).doesNotExist();
+        assertThat(backup("restore --to-latest --chain=1").out()).contains("as of revision 7 of chain 1");
+    }
+
+    @Test
+    void anOlderChainWithoutASnapshotIsAWarning() throws IOException {
+        Files.delete(backup.resolve("00000001-0000000000000000003-20261226T131955.482Z.db"));
+
+        var verified = backup("verify");
+        assertThat(verified.code()).isZero();
+        assertThat(verified.err()).startsWith("Warning: chain 1 has no snapshot");
+    }
+
+    @Test
+    void verifyToLatestIgnoresAnOlderChain() throws IOException {
+        Files.write(log, new byte[10]);
+
+        assertThat(backup("verify").code()).isEqualTo(3);
+        assertThat(backup("verify --to-latest"))
+                .isEqualTo(new CommandResult(
+                        0, "chain 2: ok; read 1 snapshot and 1 revision; 1 hash matched, up to revision 10\n", ""));
+    }
+
+    @Test
+    void verifyLimitsTheAgeOfTheNewestRestorableMoment() {
+        var moment = "2026-12-26T13:20:23.335Z";
+        long hours =
+                Duration.between(Instant.parse(moment), Instant.now()).abs().toHours();
+
+        assertThat(backup("verify --max-age=" + (hours + 2) + "h").code()).isZero();
+        var stale = backup("verify --max-age=1ms");
+        assertThat(stale.code()).isEqualTo(3);
+        assertThat(stale.out()).contains("chain 1: ok", "chain 2: FAILED", moment, "exceeds --max-age");
+        assertThat(backup("verify --max-age=0s").err()).contains("must be positive");
     }
 }

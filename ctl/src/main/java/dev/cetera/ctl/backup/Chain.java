@@ -42,7 +42,12 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
     /// Returns whether the end of the log is unknown because the last segment is damaged or missing.
     boolean hasUnknownEnd() {
         var last = segments.isEmpty() ? null : segments.getLast().header();
-        return last == null || last.continued();
+        return last == null || lacksLastSegment();
+    }
+
+    /// Returns the problem of a chain that has no snapshot.
+    public String withoutSnapshot() {
+        return "chain " + number + " has no snapshot, so its revisions up to " + lastRevision() + " cannot be restored";
     }
 
     /// Returns the restorable ranges: one, or several if segments are damaged or missing.
@@ -119,12 +124,13 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
         return missing;
     }
 
+    /// A snapshot is stored after the log that leads to it, so one beyond the log also shows that a segment is lost.
     private boolean lacksLastSegment() {
         if (segments.isEmpty()) {
             return true;
         }
         var last = segments.getLast().header();
-        return last != null && last.continued();
+        return last != null && (last.continued() || last.end().revision() < lastRevision());
     }
 
     /// Passes the records after revision `after` to the visitor, until the log ends or the visitor stops.

@@ -6,11 +6,14 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.schema.Bucket;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +35,18 @@ public final class Verification {
             int matchedHashes,
             int skippedHashes,
             long hashedRevision,
-            List<String> problems) {}
+            List<String> problems) {
+        /// Returns the outcome for a chain that could not be replayed.
+        public static Result failed(Chain chain, String problem) {
+            return new Result(chain.number(), 0, 0, 0, 0, 0, List.of(problem));
+        }
+
+        /// Returns this outcome with a further problem.
+        public Result with(String problem) {
+            var all = Stream.concat(problems.stream(), Stream.of(problem)).toList();
+            return new Result(chain, snapshots, revisions, matchedHashes, skippedHashes, hashedRevision, all);
+        }
+    }
 
     private final Disk disk;
     private final Chain chain;
@@ -54,11 +68,37 @@ public final class Verification {
     /// @param chain a chain with at least one snapshot
     /// @param scratch a directory for temporary files
     public static Result of(Disk disk, Chain chain, Path scratch) throws IOException {
-        return new Verification(disk, chain, scratch).run();
+        var verification = new Verification(disk, chain, scratch);
+        verification.readLog();
+        return verification.replayAll();
     }
 
-    private Result run() throws IOException {
-        readLog();
+    /// Restores the end of a chain into a temporary file, and compares the hashes since the snapshot that this used.
+    /// Damage that does not affect that restore is at most a warning.
+    ///
+    /// @param chain a chain with at least one snapshot
+    public static Result ofEnd(Disk disk, Chain chain, Path scratch, Consumer<String> warnings) throws IOException {
+        var directory = Files.createTempDirectory(scratch, "ceteractl-verify-");
+        var file = directory.resolve("db");
+        BaseSnapshot base;
+        try {
+            base = Replay.to(disk, RestorePoint.atEnd(chain), file, new Replay.Options(false, 1), warnings)
+                    .base();
+        } catch (BackupException e) {
+            return Result.failed(chain, String.valueOf(e.getMessage()));
+        } finally {
+            Files.deleteIfExists(file);
+            Files.delete(directory);
+        }
+        var needed = new Chain(chain.location(), chain.number(), List.of(base), chain.segmentsAfter(base.revision()));
+        var verification = new Verification(disk, needed, scratch);
+        verification.readLog();
+        verification.problems.forEach(warnings);
+        verification.problems.clear();
+        return verification.replayAll();
+    }
+
+    private Result replayAll() throws IOException {
         // In this order, a backup whose files must be downloaded needs only two snapshots at a time.
         @Nullable BaseSnapshot previous = null;
         for (var snapshot : chain.snapshots()) {

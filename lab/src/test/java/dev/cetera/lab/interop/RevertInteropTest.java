@@ -12,15 +12,18 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -129,10 +132,64 @@ class RevertInteropTest {
 
         assertThat(lines.ceteractl(Line.of(revert + " --yes")).out()).endsWith("Reverted 3 keys.\n");
         assertThat(contents(client)).isEqualTo(expected);
-        assertThat(lines.ceteractl(Line.of(revert)).out()).endsWith("0 to change, 0 to delete, 2 skipped.\n");
+        var skipping = lines.ceteractl(Line.of(revert));
+        assertThat(skipping.out()).endsWith("0 to change, 0 to delete, 2 skipped.\n");
+        assertThat(skipping.err()).contains("2 keys not reverted because of an ended lease");
+        assertThat(skipping.code()).isOne();
+        assertThat(lines.ceteractl(Line.of(revert + " --allow-skipped")).code()).isZero();
+        assertThat(lines.ceteractl(Line.of(revert.replace("p/", "typo/"))).err())
+                .startsWith("Warning: no key starts with");
 
         assertThat(lines.ceteractl(Line.of("compaction " + (before + 1))).code())
                 .isZero();
         assertThat(lines.ceteractl(Line.of(revert)).err()).contains("has compacted revision", "--from");
+    }
+
+    @Test
+    void itWaitsForRatesButNotForAQuotaAndRestoresTheLargestValue() throws Exception {
+        var limits = Files.writeString(evidence.directory().resolve("limits.yaml"), "limits: []");
+        var member = evidence.closing(Member.in(evidence.directory(), "member"))
+                .start(
+                        Program.underTest(),
+                        "--election-timeout=500",
+                        "--max-request-bytes=100000",
+                        "--limits-file=" + limits);
+        var client = client(member);
+        var kv = client.kv();
+        for (int i = 0; i < 70; i++) {
+            kv.put("rate/" + i, "v".repeat(100));
+        }
+        kv.put("large/" + "k".repeat(200), "v".repeat(99_600));
+        var expected = contents(client);
+        kv.put("quota/a", "1");
+        kv.put("zero/a", "1");
+        var revert = "backup revert --yes --to-revision=" + kv.get("a").header().revision() + " --prefix=";
+        kv.delete(KeyRange.prefix(""));
+        Files.writeString(limits, """
+                limits:
+                  - {prefix: rate/, writes-per-second: 40, read-bytes-per-second: 4kB}
+                  - {prefix: quota/, max-keys: 0}
+                  - {prefix: zero/, writes-per-second: 0, read-bytes-per-second: 1GiB}
+                  - {prefix: probe, read-bytes-per-second: 0}
+                """);
+        var lines = new CommandLines(member.endpoint(), evidence.directory());
+        Await.await(
+                "the limits apply",
+                Cluster.PATIENCE,
+                () -> lines.ceteractl(Line.of("get probe")).code() != 0);
+
+        assertThat(lines.ceteractl(Line.of(revert + "rate/")).out()).endsWith("Reverted 70 keys.\n");
+        assertThat(lines.ceteractl(Line.of(revert + "large/")).out()).endsWith("Reverted 1 key.\n");
+        for (var prefix : List.of("quota/", "zero/")) {
+            var refused = lines.ceteractl(Line.of(revert + prefix));
+            assertThat(refused.err()).contains("limit exceeded");
+            assertThat(refused.code()).isOne();
+        }
+        Files.writeString(limits, "limits: []");
+        Await.await(
+                "the limits end",
+                Cluster.PATIENCE,
+                () -> lines.ceteractl(Line.of("get probe")).code() == 0);
+        assertThat(contents(client)).isEqualTo(expected);
     }
 }

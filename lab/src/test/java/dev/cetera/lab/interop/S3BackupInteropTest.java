@@ -29,6 +29,7 @@ import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,6 +39,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -348,5 +350,70 @@ class S3BackupInteropTest {
         assertThat(requests).as(process.log()).hasSizeGreaterThan(1);
         assertThat(requests.getFirst()).contains("AssumeRoleWithWebIdentity", "WebIdentityToken=the-identity");
         assertThat(requests.getLast()).contains("Credential=issued-key/").endsWith("issued-session");
+    }
+
+    @Test
+    void theReasonOfARefusedLargeUploadAndTheFormsOfAgeAreUnderstood() throws Exception {
+        var site = new Site(program("cetera"));
+        for (int i = 0; i < 3; i++) {
+            site.client.kv().put("key/" + i, "v".repeat(1_000_000));
+        }
+        var lines = new CommandLines(site.member.endpoint(), site.dir);
+        var wrongSecret = new HashMap<>(site.minio.environment());
+        wrongSecret.put("AWS_SECRET_ACCESS_KEY", "wrong");
+        assertThat(lines.ceteractl(wrongSecret, Line.of("snapshot save " + BACKUP + "/a.db"))
+                        .err())
+                .contains("(403 SignatureDoesNotMatch)");
+        assertThat(site.ceteractl("snapshot save s3://missing/a.db").err()).contains("(404 NoSuchBucket)");
+
+        var binary = site.dir.resolve("binary.age");
+        var recipients = AgeKeyFile.create(site.dir.resolve("other.txt")).recipient() + "\n" + site.key.recipient();
+        assertThat(lines.ceteractl(Line.of("snapshot save " + binary + " --encrypt-to=" + recipients))
+                        .code())
+                .isZero();
+        var age = List.of(ReferencePrograms.path("age", "age").toString());
+        var tools = new CommandLines("", site.dir);
+        var plain = site.dir.resolve("plain.db");
+        var armored = site.dir.resolve("armored.age");
+        tools.process(age, Map.of(), Line.of("-d -i " + site.key.file() + " -o " + plain + " " + binary));
+        tools.process(age, Map.of(), Line.of("-a -r " + site.key.recipient() + " -o " + armored + " " + plain));
+        var quantum = site.dir.resolve("quantum.txt");
+        tools.process(
+                List.of(ReferencePrograms.path("age", "age-keygen").toString()),
+                Map.of(),
+                Line.of("-pq -o " + quantum));
+        var both = (Files.readString(quantum) + Files.readString(site.key.file())).getBytes(StandardCharsets.UTF_8);
+        var status = "snapshot status " + armored + " --identity=";
+        assertThat(lines.ceteractl(Map.of(), Line.of(status + "-"), new ByteArrayInputStream(both))
+                        .out())
+                .contains(", 4, ")
+                .isEqualTo(lines.ceteractl(Line.of("snapshot status " + plain)).out());
+        assertThat(lines.ceteractl(Line.of(status + quantum)).err()).contains("has no X25519 key");
+    }
+
+    @Test
+    void aSingleSignOnProfileIsNamedAsTheCause() throws Exception {
+        var dir = evidence.directory();
+        var config = Files.writeString(dir.resolve("config"), """
+                [profile dev]
+                sso_session = s
+                sso_account_id = 1
+                sso_role_name = r
+                [sso-session s]
+                sso_start_url = http://127.0.0.1:1
+                sso_region = us-east-1
+                """);
+        var command = new ProcessBuilder(
+                Program.repository().resolve("bin/ceteractl").toString(), "backup", "list", "--from=" + BACKUP);
+        command.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
+        var environment = Map.of(
+                "AWS_CONFIG_FILE", config.toString(),
+                "AWS_PROFILE", "dev",
+                "AWS_ENDPOINT_URL", "http://127.0.0.1:1",
+                "AWS_EC2_METADATA_DISABLED", "true");
+        var process = evidence.closing(new BackupProcess(dir, command, environment, ""));
+
+        assertThat(process.awaitExit()).isNotZero();
+        assertThat(process.log()).contains("single sign-on", "export-credentials");
     }
 }

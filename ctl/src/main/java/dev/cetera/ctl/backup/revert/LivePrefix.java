@@ -5,6 +5,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
@@ -14,8 +15,12 @@ import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
+import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /// The calls that a revert makes on one prefix of a cluster. Each throws [RpcException] on failure. Confined to one
 /// thread.
@@ -23,6 +28,11 @@ public final class LivePrefix {
     private static final int FIRST_PAGE_KEYS = 16;
     private static final int MAX_PAGE_KEYS = 2048;
     private static final int PAGE_BYTES = 4 << 20;
+    private static final Duration RATE_PAUSE = Duration.ofMillis(100);
+
+    /// A refusal that passes with time: by a rate whose maximum is not 0.
+    private static final Pattern RATE_REFUSAL = Pattern.compile(
+            Pattern.quote(Refusal.LIMIT_EXCEEDED) + "[a-z-]+-per-second (0*[1-9]|0+\\.0*[1-9]\\d* ?[kKMGT])");
 
     /// Receives keys in their order.
     public interface Visitor {
@@ -32,12 +42,16 @@ public final class LivePrefix {
     private final Rpc rpc;
     private final Duration timeout;
     private final ByteString prefix;
+    private final Consumer<String> notices;
+    private boolean hasWaited;
 
     /// Creates an instance.
     ///
     /// @param rpc should limit the size of responses; a page that exceeds the limit is requested with fewer keys
     /// @param prefix not empty
-    public LivePrefix(Rpc rpc, Duration timeout, ByteString prefix) {
+    /// @param notices receives a message when a call first waits for a rate limit
+    public LivePrefix(Rpc rpc, Duration timeout, ByteString prefix, Consumer<String> notices) {
+        this.notices = notices;
         this.rpc = rpc;
         this.timeout = timeout;
         this.prefix = prefix;
@@ -95,7 +109,20 @@ public final class LivePrefix {
 
     /// Commits a transaction whose comparisons make it safe to repeat.
     TxnResponse commit(TxnRequest txn) {
-        return rpc.call(KVGrpc.getTxnMethod(), txn, RetryPolicy.ALWAYS, timeout);
+        return call(KVGrpc.getTxnMethod(), txn, RetryPolicy.ALWAYS);
+    }
+
+    /// Puts a key without a comparison, and returns the revision.
+    long put(PutRequest put) {
+        return call(KVGrpc.getPutMethod(), put, RetryPolicy.IF_NOT_SENT)
+                .getHeader()
+                .getRevision();
+    }
+
+    /// Returns a key at a revision, or at the latest one for 0. An absent key has a modification revision of 0.
+    KeyValue get(ByteString key, long revision) {
+        var response = range(RangeRequest.newBuilder().setKey(key).setRevision(revision));
+        return response.getKvsCount() == 0 ? KeyValue.newBuilder().setKey(key).build() : response.getKvs(0);
     }
 
     static boolean isLeaseNotFound(RpcException e) {
@@ -111,6 +138,25 @@ public final class LivePrefix {
     }
 
     private RangeResponse range(RangeRequest.Builder request) {
-        return rpc.call(KVGrpc.getRangeMethod(), request.build(), RetryPolicy.ALWAYS, timeout);
+        return call(KVGrpc.getRangeMethod(), request.build(), RetryPolicy.ALWAYS);
+    }
+
+    /// Repeats a call for as long as a rate limit refuses it. A refused call has no effect.
+    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, RetryPolicy retries) {
+        while (true) {
+            try {
+                return rpc.call(method, request, retries, timeout);
+            } catch (RpcException e) {
+                if (!RATE_REFUSAL.matcher(String.valueOf(e.getMessage())).lookingAt()
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                if (!hasWaited) {
+                    notices.accept(e.getMessage() + "; continuing at that rate");
+                    hasWaited = true;
+                }
+                LockSupport.parkNanos(RATE_PAUSE.toNanos());
+            }
+        }
     }
 }

@@ -34,6 +34,7 @@ public final class RevertPlan implements Closeable {
     private final ScratchTable leases;
     private final ScratchFile steps;
     private final Map<Step.Action, Long> counts = new EnumMap<>(Step.Action.class);
+    private boolean hadKeys;
 
     /// Creates an empty plan.
     ///
@@ -47,6 +48,7 @@ public final class RevertPlan implements Closeable {
     }
 
     public void addPast(KeyValue keyValue) throws IOException {
+        hadKeys = true;
         var _ = index.put(keyValue.getKey().toByteArray(), past.add(keyValue.toByteArray()) + 1);
     }
 
@@ -73,6 +75,11 @@ public final class RevertPlan implements Closeable {
                 add(Step.Action.CREATE, old, 0);
             }
         });
+    }
+
+    /// Whether the prefix had no keys and has none.
+    public boolean hasNoKeys() {
+        return !hadKeys && counts.isEmpty();
     }
 
     public long count(Step.Action action) {

@@ -3,10 +3,9 @@ package dev.cetera.ctl.backup.revert;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.api.etcdserverpb.RangeRequest;
-import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.ctl.rpc.RpcException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,7 +27,7 @@ public final class Reverter {
         /// The key was written after the plan.
         CHANGED,
         LEASE_ENDED,
-        /// The transaction exceeds the cluster's request limit.
+        /// Even a put of the key exceeds the cluster's request limit.
         TOO_LARGE
     }
 
@@ -38,6 +37,7 @@ public final class Reverter {
     private int batchBytes;
     private long reverted;
     private long failed;
+    private long skipped;
 
     public Reverter(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacles) {
         this.cluster = cluster;
@@ -72,6 +72,11 @@ public final class Reverter {
         return failed;
     }
 
+    /// Returns the number of keys whose lease has ended since the plan.
+    public long skipped() {
+        return skipped;
+    }
+
     private void flush() {
         if (!batch.isEmpty()) {
             commit(batch);
@@ -88,7 +93,11 @@ public final class Reverter {
             commit(steps.subList(0, steps.size() / 2));
             commit(steps.subList(steps.size() / 2, steps.size()));
         } else {
-            failed += obstacle == Obstacle.LEASE_ENDED ? 0 : 1;
+            if (obstacle == Obstacle.LEASE_ENDED) {
+                skipped++;
+            } else {
+                failed++;
+            }
             obstacles.accept(steps.getFirst(), obstacle);
         }
     }
@@ -102,15 +111,10 @@ public final class Reverter {
                     .setModRevision(step.modRevision()));
             txn.addSuccess(write(step));
         }
-        if (steps.size() == 1) {
-            var read = RangeRequest.newBuilder().setKey(steps.getFirst().past().getKey());
-            txn.addFailure(RequestOp.newBuilder().setRequestRange(read));
-        }
         try {
-            var response = cluster.commit(txn.build());
-            boolean done = response.getSucceeded()
-                    || (steps.size() == 1
-                            && isDone(steps.getFirst(), response.getResponses(0).getResponseRange()));
+            boolean done = steps.size() == 1
+                    ? commitAlone(steps.getFirst(), txn.build())
+                    : cluster.commit(txn.build()).getSucceeded();
             return done ? null : Obstacle.CHANGED;
         } catch (RpcException e) {
             if (LivePrefix.isLeaseNotFound(e)) {
@@ -123,11 +127,41 @@ public final class Reverter {
         }
     }
 
+    /// Returns whether the key has its past state afterwards.
+    private boolean commitAlone(Step step, TxnRequest txn) {
+        try {
+            return cluster.commit(txn).getSucceeded()
+                    || isDone(step, cluster.get(step.past().getKey(), 0));
+        } catch (RpcException e) {
+            if (step.action() == Step.Action.DELETE || !LivePrefix.isTooLarge(e)) {
+                throw e;
+            }
+            return putWithoutComparison(step);
+        }
+    }
+
+    /// Restores a value that fits into a put but not into a transaction. The key is compared before and after the put.
+    /// If another client has written it in between, that write is restored.
+    private boolean putWithoutComparison(Step step) {
+        var key = step.past().getKey();
+        var live = cluster.get(key, 0);
+        if (live.getModRevision() != step.modRevision()) {
+            return isDone(step, live);
+        }
+        long revision = cluster.put(write(step).getRequestPut());
+        var replaced = cluster.get(key, revision - 1);
+        if (replaced.getModRevision() == step.modRevision()) {
+            return true;
+        }
+        var action = replaced.getModRevision() == 0 ? Step.Action.DELETE : Step.Action.CHANGE;
+        var _ = attempt(List.of(new Step(action, replaced, revision)));
+        return false;
+    }
+
     /// Whether the key has its past state anyway, as after an attempt whose response was lost.
-    private static boolean isDone(Step step, RangeResponse live) {
-        return step.action() == Step.Action.DELETE
-                ? live.getKvsCount() == 0
-                : live.getKvsCount() == 1 && Step.isSame(step.past(), live.getKvs(0));
+    private static boolean isDone(Step step, KeyValue live) {
+        boolean exists = live.getModRevision() != 0;
+        return step.action() == Step.Action.DELETE ? !exists : exists && Step.isSame(step.past(), live);
     }
 
     private static RequestOp.Builder write(Step step) {

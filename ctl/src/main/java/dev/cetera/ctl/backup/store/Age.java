@@ -1,9 +1,12 @@
 package dev.cetera.ctl.backup.store;
 
+import com.exceptionfactory.jagged.DecryptingChannelFactory;
 import com.exceptionfactory.jagged.PayloadException;
 import com.exceptionfactory.jagged.RecipientStanzaReader;
 import com.exceptionfactory.jagged.RecipientStanzaWriter;
 import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
+import com.exceptionfactory.jagged.framework.armor.ArmoredDecodingException;
+import com.exceptionfactory.jagged.framework.armor.ArmoredDecryptingChannelFactory;
 import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
 import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
@@ -71,17 +74,24 @@ final class Age {
     }
 
     /// Returns the plain bytes of an age file, or null if no identity fits.
-    static @Nullable InputStream decrypt(List<String> identities, Path name, InputStream in) throws IOException {
+    static @Nullable InputStream decrypt(List<String> identities, Path name, InputStream in, boolean armored)
+            throws IOException {
         ReadableByteChannel channel;
         try {
             var readers = new ArrayList<RecipientStanzaReader>();
             for (var identity : identities) {
                 readers.add(X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(identity));
             }
-            channel = new StandardDecryptingChannelFactory().newDecryptingChannel(Channels.newChannel(in), readers);
+            DecryptingChannelFactory factory =
+                    armored ? new ArmoredDecryptingChannelFactory() : new StandardDecryptingChannelFactory();
+            channel = factory.newDecryptingChannel(Channels.newChannel(in), readers);
         } catch (UnsupportedRecipientStanzaException _) {
             return null;
-        } catch (GeneralSecurityException | PayloadException | BufferUnderflowException | IllegalArgumentException _) {
+        } catch (GeneralSecurityException
+                | PayloadException
+                | ArmoredDecodingException
+                | BufferUnderflowException
+                | IllegalArgumentException _) {
             throw new CorruptionException(name, -1, "damaged age header");
         }
         return new FilterInputStream(Channels.newInputStream(channel)) {
@@ -95,7 +105,7 @@ final class Age {
             public int read(byte[] into, int offset, int length) throws IOException {
                 try {
                     return super.read(into, offset, length);
-                } catch (PayloadException _) {
+                } catch (PayloadException | ArmoredDecodingException _) {
                     throw new CorruptionException(name, -1, "damaged or truncated encrypted data");
                 }
             }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Decrypts the objects that are age files, and passes on the others. Immutable.
@@ -17,6 +18,8 @@ public final class Decryption {
     public static final String IDENTITY_PREFIX = "AGE-SECRET-KEY-";
 
     private static final byte[] MAGIC = "age-encryption.org/".getBytes(UTF_8);
+    private static final byte[] ARMOR = "-----BEGIN AGE ENCRYPTED FILE-----".getBytes(UTF_8);
+    private static final Pattern OTHER_KIND = Pattern.compile(IDENTITY_PREFIX + "PQ-|AGE-PLUGIN-");
     private static final int MAX_FILE_BYTES = 1 << 20;
 
     private final List<Path> files;
@@ -27,27 +30,59 @@ public final class Decryption {
         this.identities = identities;
     }
 
-    /// Reads identity files as `age-keygen` writes them.
+    /// Reads identity files as `age-keygen` writes them, and passes over post-quantum and plugin keys.
     ///
-    /// @throws IllegalArgumentException if one has no identity or another kind of line, which is never quoted
-    public static Decryption with(List<Path> files) throws IOException {
+    /// @param standardInput read for the name `-`
+    /// @throws IllegalArgumentException if one has no X25519 key or another kind of line, which is never quoted
+    public static Decryption with(List<Path> files, InputStream standardInput) throws IOException {
         var identities = new ArrayList<String>();
         for (var file : files) {
-            List<String> keys;
-            try (var in = Files.newInputStream(file)) {
-                keys = new String(in.readNBytes(MAX_FILE_BYTES), UTF_8)
-                        .lines()
-                        .map(String::strip)
-                        .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                        .toList();
+            if (file.toString().equals("-")) {
+                identities.addAll(identities(file, standardInput));
+            } else {
+                try (var in = Files.newInputStream(file)) {
+                    identities.addAll(identities(file, in));
+                }
             }
-            if (keys.isEmpty() || !keys.stream().allMatch(key -> Age.isIdentity(key))) {
-                throw new IllegalArgumentException(
-                        file + ": expected private keys as age-keygen writes them (" + IDENTITY_PREFIX + "1...)");
-            }
-            identities.addAll(keys);
         }
         return new Decryption(List.copyOf(files), identities);
+    }
+
+    /// As [#with(List, InputStream)], without standard input.
+    public static Decryption with(List<Path> files) throws IOException {
+        return with(files, InputStream.nullInputStream());
+    }
+
+    private static List<String> identities(Path file, InputStream in) throws IOException {
+        var bytes = in.readNBytes(MAX_FILE_BYTES);
+        if (isAgeFile(bytes)) {
+            throw new IllegalArgumentException(file + ": the file is encrypted; pipe 'age -d' into --identity -");
+        }
+        var lines = new String(bytes, UTF_8)
+                .lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .toList();
+        var keys = lines.stream()
+                .filter(line -> !OTHER_KIND.matcher(line).lookingAt())
+                .toList();
+        if (!lines.isEmpty() && (keys.isEmpty() || lines.getFirst().startsWith("-----BEGIN "))) {
+            throw new IllegalArgumentException(file + ": has no X25519 key; post-quantum, plugin and SSH keys are not"
+                    + " supported, so decrypt with 'age -d' instead");
+        }
+        if (keys.isEmpty() || !keys.stream().allMatch(key -> Age.isIdentity(key))) {
+            throw new IllegalArgumentException(
+                    file + ": expected private keys as age-keygen writes them (" + IDENTITY_PREFIX + "1...)");
+        }
+        return keys;
+    }
+
+    private static boolean isAgeFile(byte[] start) {
+        return startsWith(start, MAGIC) || startsWith(start, ARMOR);
+    }
+
+    private static boolean startsWith(byte[] bytes, byte[] prefix) {
+        return bytes.length >= prefix.length && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     /// Whether a local file is an age file.
@@ -56,7 +91,7 @@ public final class Decryption {
             return false;
         }
         try (var in = Files.newInputStream(file)) {
-            return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC);
+            return isAgeFile(in.readNBytes(ARMOR.length));
         }
     }
 
@@ -65,16 +100,16 @@ public final class Decryption {
     /// @param name for messages
     /// @throws WrongIdentityException if no identity fits
     public InputStream open(Path name, InputStream stored) throws IOException {
-        var in = new PushbackInputStream(stored, MAGIC.length);
-        var start = in.readNBytes(MAGIC.length);
+        var in = new PushbackInputStream(stored, ARMOR.length);
+        var start = in.readNBytes(ARMOR.length);
         in.unread(start);
-        if (!Arrays.equals(start, MAGIC)) {
+        if (!isAgeFile(start)) {
             return in;
         }
         if (identities.isEmpty()) {
             throw new WrongIdentityException(name + " is encrypted; name the private key's file with --identity");
         }
-        var plain = Age.decrypt(identities, name, in);
+        var plain = Age.decrypt(identities, name, in, startsWith(start, ARMOR));
         if (plain == null) {
             var given = files.stream().map(Path::toString).collect(Collectors.joining(", "));
             throw new WrongIdentityException("wrong key: no identity in " + given + " decrypts " + name);

@@ -24,6 +24,9 @@ public final class Encryption {
             if (recipient.toUpperCase(Locale.ROOT).contains(Decryption.IDENTITY_PREFIX)) {
                 throw new IllegalArgumentException("got a private key; give the public key, which starts with age1");
             }
+            if (recipient.startsWith("age1pq1")) {
+                throw new IllegalArgumentException("post-quantum keys are not supported; run age-keygen without -pq");
+            }
             if (!Age.isRecipient(recipient)) {
                 throw new IllegalArgumentException(
                         GoStrconv.quote(recipient) + " is not an X25519 public key as age-keygen prints it (age1...)");

@@ -27,7 +27,10 @@ record S3Bucket(S3Client client, String name) {
     private static final Duration BASE_LIMIT = Duration.ofSeconds(90);
 
     /// The upload rate below which a request is abandoned.
-    private static final long MIN_BYTES_PER_SECOND = 32 << 10;
+    static final long MIN_BYTES_PER_SECOND = 32 << 10;
+
+    /// The size from which an upload may not fit into the socket's buffers.
+    private static final int LARGE_BYTES = 64 << 10;
 
     private static final int TOO_MANY_REQUESTS = 429;
 
@@ -51,6 +54,34 @@ record S3Bucket(S3Client client, String name) {
             throw failure(url(key), Objects.requireNonNullElse(e.getCause(), e));
         } finally {
             task.cancel(true);
+        }
+    }
+
+    /// As [#call], for a request with a body. A store that refuses a large one may reset the connection, which loses
+    /// its
+    /// response. The start of a multipart upload needs the same bucket and permission, and then gives the reason.
+    <T> T upload(String key, long bytes, Function<S3Client, T> request) throws IOException {
+        try {
+            return call(key, bytes, request);
+        } catch (StoreException e) {
+            if (bytes >= LARGE_BYTES && String.valueOf(e.getMessage()).contains("Unable to execute HTTP request")) {
+                var id = call(
+                                key,
+                                0,
+                                s3 -> s3.createMultipartUpload(
+                                        start -> start.bucket(name).key(key)))
+                        .uploadId();
+                try {
+                    var _ = call(
+                            key,
+                            0,
+                            s3 -> s3.abortMultipartUpload(
+                                    abort -> abort.bucket(name).key(key).uploadId(id)));
+                } catch (IOException _) {
+                    // The upload has no parts, and aborting it needs another permission.
+                }
+            }
+            throw e;
         }
     }
 
@@ -83,7 +114,8 @@ record S3Bucket(S3Client client, String name) {
                 return new NoSuchFileException(url);
             }
             int status = refusal.statusCode();
-            boolean temporary = status >= HttpURLConnection.HTTP_INTERNAL_ERROR
+            boolean temporary = (status >= HttpURLConnection.HTTP_INTERNAL_ERROR
+                            && status != HttpURLConnection.HTTP_NOT_IMPLEMENTED)
                     || status == HttpURLConnection.HTTP_CONFLICT
                     || status == TOO_MANY_REQUESTS
                     || code.equals("RequestTimeout");
@@ -107,6 +139,10 @@ record S3Bucket(S3Client client, String name) {
 
     /// Shortens the SDK's list of all providers to the one that was configured, if it can be told.
     private static String withoutCredentials(String message) {
+        if (message.contains("'sso'") || message.contains("'signin'")) {
+            return "the profile uses single sign-on or 'aws login', which is not supported; set the variables that"
+                    + " 'aws configure export-credentials --format env' prints, or use it as a credential_process";
+        }
         var webIdentity = Pattern.compile(
                         "WebIdentityTokenCredentialsProvider\\(\\): (.*?), ProfileCredentialsProvider")
                 .matcher(message);

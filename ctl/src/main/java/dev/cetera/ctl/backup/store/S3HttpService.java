@@ -8,20 +8,17 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
-import java.time.Duration;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpService;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.utils.AttributeMap;
 
-/// The HTTP client for S3, with its timeouts and trusted CAs. The SDK also instantiates this class by name for the
-/// clients that it creates itself, such as that for STS, so that they trust the same CAs. Stateless.
+/// Creates the HTTP client for S3, with its proxy and trusted CAs. The SDK also instantiates this class by name for the
+/// clients that it creates itself, such as that for STS, so that they have the same settings. Stateless.
 public final class S3HttpService implements SdkHttpService {
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
-
     @Override
     public SdkHttpClient.Builder<?> createHttpClientBuilder() {
         try {
@@ -31,16 +28,22 @@ public final class S3HttpService implements SdkHttpService {
         }
     }
 
-    static UrlConnectionHttpClient.Builder builder(S3Settings settings) throws IOException {
-        var builder = UrlConnectionHttpClient.builder()
-                .connectionTimeout(CONNECT_TIMEOUT)
-                .socketTimeout(READ_TIMEOUT);
+    static SdkHttpClient.Builder<?> builder(S3Settings settings) throws IOException {
         var bundle = settings.caBundle();
-        if (bundle.isPresent()) {
-            var managers = trustManagers(bundle.get());
-            builder.tlsTrustManagersProvider(() -> managers);
+        try {
+            var tls = SSLContext.getInstance("TLS");
+            tls.init(null, bundle.isPresent() ? trustManagers(bundle.get()) : null, null);
+            return new Builder(tls, new ProxySettings(settings.environment()));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e); // every JDK provides TLS
         }
-        return builder;
+    }
+
+    private record Builder(SSLContext tls, ProxySettings proxies) implements SdkHttpClient.Builder<Builder> {
+        @Override
+        public SdkHttpClient buildWithDefaults(AttributeMap defaults) {
+            return new S3HttpClient(tls, proxies);
+        }
     }
 
     private static TrustManager[] trustManagers(Path bundle) throws IOException {

@@ -29,9 +29,10 @@ record S3Settings(Map<String, String> environment, ProfileFile profiles) {
     ///
     /// @throws IllegalArgumentException if a setting is invalid
     S3Client client() throws IOException {
-        var endpoint = setting("endpoint_url", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-        var configured = setting("region", "AWS_REGION", "AWS_DEFAULT_REGION");
-        var region = configured.map(Region::of).orElse(Region.US_EAST_1);
+        var endpoint = endpoint();
+        var region = setting("region", "AWS_REGION", "AWS_DEFAULT_REGION")
+                .map(Region::of)
+                .orElse(Region.US_EAST_1);
         // For the SDK's own clients. Without a region, that for STS would ignore the endpoint.
         var properties = System.getProperties();
         properties.putIfAbsent(SdkSystemSetting.AWS_REGION.property(), region.id());
@@ -40,6 +41,8 @@ record S3Settings(Map<String, String> environment, ProfileFile profiles) {
                 .httpClientBuilder(S3HttpService.builder(this))
                 .credentialsProvider(credentials())
                 .region(region)
+                // The configured region is often the machine's, and not the bucket's.
+                .crossRegionAccessEnabled(true)
                 .overrideConfiguration(overrides -> overrides.retryStrategy(RetryMode.STANDARD))
                 // Not every store has checksums in trailers. Uploads carry Content-MD5 instead.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -48,10 +51,23 @@ record S3Settings(Map<String, String> environment, ProfileFile profiles) {
         if (endpoint.isPresent()) {
             boolean virtual = profile("s3.addressing_style").equals(Optional.of("virtual"));
             builder.endpointOverride(url(endpoint.get())).forcePathStyle(!virtual);
-        } else {
-            builder.crossRegionAccessEnabled(configured.isEmpty());
         }
         return builder.build();
+    }
+
+    /// Returns the endpoint of another store than Amazon's, by the precedence of the AWS CLI.
+    Optional<String> endpoint() {
+        if (setting("ignore_configured_endpoint_urls", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")
+                .filter("true"::equalsIgnoreCase)
+                .isPresent()) {
+            return Optional.empty();
+        }
+        return variable("AWS_ENDPOINT_URL_S3")
+                .or(() -> variable("AWS_ENDPOINT_URL"))
+                .or(() -> profile("services")
+                        .flatMap(name -> profiles.getSection("services", name))
+                        .flatMap(services -> services.property("s3.endpoint_url")))
+                .or(() -> profile("endpoint_url"));
     }
 
     /// Returns the configured CA bundle, or the system's if Java has no trust store, as in the packages.

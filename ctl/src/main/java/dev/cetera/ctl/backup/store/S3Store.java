@@ -98,7 +98,7 @@ final class S3Store implements ObjectStore {
     public boolean create(String name, Source source) throws IOException {
         var key = directory + name;
         var md5 = S3Bucket.md5(source);
-        return bucket.call(key, source.size(), s3 -> {
+        int status = bucket.upload(key, source.size(), s3 -> {
             try {
                 var _ = s3.putObject(
                         put -> put.bucket(bucket.name())
@@ -106,14 +106,22 @@ final class S3Store implements ObjectStore {
                                 .ifNoneMatch("*")
                                 .contentMD5(md5),
                         S3Bucket.body(source));
-                return true;
+                return HttpURLConnection.HTTP_OK;
             } catch (S3Exception e) {
-                if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
-                    return false;
+                if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED
+                        || e.statusCode() == HttpURLConnection.HTTP_NOT_IMPLEMENTED) {
+                    return e.statusCode();
                 }
                 throw e;
             }
         });
+        if (status == HttpURLConnection.HTTP_NOT_IMPLEMENTED) {
+            throw new StoreException(
+                    location() + " does not implement conditional writes (If-None-Match), without which"
+                            + " two recorders could overwrite each other's log; it can take only 'snapshot save'",
+                    false);
+        }
+        return status == HttpURLConnection.HTTP_OK;
     }
 
     @Override

@@ -56,7 +56,7 @@ final class S3Upload extends OutputStream {
         if (uploadId == null) {
             var source = ObjectStore.Source.of(part, length);
             var md5 = S3Bucket.md5(source);
-            var _ = bucket.call(
+            var _ = bucket.upload(
                     key,
                     length,
                     s3 -> s3.putObject(
@@ -104,7 +104,7 @@ final class S3Upload extends OutputStream {
         int number = parts.size() + 1;
         var source = ObjectStore.Source.of(part, length);
         var md5 = S3Bucket.md5(source);
-        var response = bucket.call(
+        var response = bucket.upload(
                 key,
                 length,
                 s3 -> s3.uploadPart(

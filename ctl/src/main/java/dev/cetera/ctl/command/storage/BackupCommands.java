@@ -8,7 +8,8 @@ import java.util.List;
 /// The names and flags of the `backup` commands. Their actions are in other classes, which load only when they run.
 public final class BackupCommands {
     static final Flag ENCRYPT_TO = Flag.list("encrypt-to", "", "encrypt to this age public key; may be repeated");
-    static final Flag IDENTITY = Flag.list("identity", "", "decrypt with the age private keys in this file");
+    static final Flag IDENTITY =
+            Flag.list("identity", "", "decrypt with the age private keys in this file; - for standard input");
 
     private static final Flag FROM = Flag.text("from", "", "the backup: a directory, or s3://BUCKET/PREFIX");
 
@@ -33,7 +34,7 @@ public final class BackupCommands {
                     Command.<Session>of(
                                     "list --from <backup>",
                                     "Lists the restorable ranges",
-                                    session -> BackupInspection.list(session),
+                                    session -> BackupList.run(session),
                                     FROM,
                                     IDENTITY)
                             .telling("""
@@ -41,11 +42,16 @@ public final class BackupCommands {
                                     chain, cluster ID, first revision, last revision, first time, last time, snapshots, gap before.
                                     """),
                     Command.of(
-                            "verify --from <backup>",
+                            "verify --from <backup> [options]",
                             "Checks all files, and compares a replay with the cluster's hashes",
-                            session -> BackupInspection.verify(session),
+                            session -> BackupVerify.run(session),
                             FROM,
-                            IDENTITY),
+                            IDENTITY,
+                            Flag.duration("max-age", "0s", "fail if the newest restorable moment is older than this"),
+                            Flag.bool(
+                                    "to-latest",
+                                    false,
+                                    "check only what restore --to-latest needs, by a trial restore")),
                     Command.of(
                             "restore --from <backup> (--to-revision <revision> | --to-time <time> | --to-latest) [options]",
                             "Creates a member's data directory with the keys of a past moment",
@@ -94,6 +100,8 @@ public final class BackupCommands {
                             Flag.number("to-revision", 0, "the revision to return to"),
                             Flag.text("to-time", "", "return to what was received by this RFC 3339 time"),
                             Flag.number("chain", 0, "the chain to read, if several have the revision"),
+                            Flag.bool(
+                                    "allow-skipped", false, "succeed although keys whose lease has ended are skipped"),
                             Flag.bool("dry-run", false, "only show what would be created, changed and deleted"),
                             Flag.bool("yes", false, "do not ask for confirmation"))));
 

@@ -54,6 +54,12 @@ record BackupMoment(long revision, @Nullable Instant time, long chain) {
         if (chains.isEmpty()) {
             throw new BackupException(catalog.location() + " has no restorable chain " + chain);
         }
+        var newest = catalog.chains().getLast();
+        if (time == null && revision == 0 && chain == 0 && newest.snapshots().isEmpty()) {
+            throw new BackupException(
+                    newest.withoutSnapshot() + "; to restore the older state before the gap, add --chain "
+                            + chains.getLast().number());
+        }
         if (time != null) {
             return RestorePoint.atTime(disk, chains, time);
         }

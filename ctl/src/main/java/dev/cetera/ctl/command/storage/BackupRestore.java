@@ -1,6 +1,6 @@
 package dev.cetera.ctl.command.storage;
 
-import static dev.cetera.ctl.command.storage.BackupInspection.count;
+import static dev.cetera.ctl.command.storage.BackupVerify.count;
 
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.DamagedLogException;
@@ -44,9 +44,7 @@ final class BackupRestore {
         var moment = BackupMoment.of(session);
         checkFlags();
         var source = BackupSource.open(session);
-        if (session.flags().is("to-latest")) {
-            BackupInspection.warnOfChainsWithoutSnapshot(session, source.catalog());
-        }
+
         var destination = RestoreDestination.of(session);
         var _ = InterruptibleWait.interruptibly(() -> {
             try {

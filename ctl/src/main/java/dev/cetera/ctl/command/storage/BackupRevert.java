@@ -1,6 +1,6 @@
 package dev.cetera.ctl.command.storage;
 
-import static dev.cetera.ctl.command.storage.BackupInspection.count;
+import static dev.cetera.ctl.command.storage.BackupVerify.count;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
@@ -35,7 +35,7 @@ final class BackupRevert {
         this.session = session;
         this.prefix = prefix;
         var rpc = session.connect(session.target().limitedTo(RESPONSE_BYTES));
-        this.cluster = new LivePrefix(rpc, session.timeout(), prefix);
+        this.cluster = new LivePrefix(rpc, session.timeout(), prefix, session::log);
     }
 
     static void run(Session session) throws CommandException, IOException {
@@ -64,6 +64,10 @@ final class BackupRevert {
         try (var plan = new RevertPlan(cluster, session.terminal().temporaryDirectory())) {
             long revision = session.flags().isGiven("from") ? readBackup(moment, plan) : readHistory(moment, plan);
             plan.compare();
+            if (plan.hasNoKeys()) {
+                session.complain("Warning: no key starts with " + GoStrconv.quote(prefix) + ", at revision " + revision
+                        + " or now; check the prefix");
+            }
             plan.forEach(step -> session.say(describe(step)));
             long creates = plan.count(Step.Action.CREATE);
             long changes = plan.count(Step.Action.CHANGE);
@@ -71,9 +75,19 @@ final class BackupRevert {
             session.say("Reverting " + GoStrconv.quote(prefix) + " to revision " + revision + ": " + creates
                     + " to create, " + changes + " to change, " + deletes + " to delete, "
                     + plan.count(Step.Action.SKIP) + " skipped.");
-            if (creates + changes + deletes > 0 && !session.flags().is("dry-run")) {
+            if (session.flags().is("dry-run")) {
+                return;
+            }
+            long skipped = plan.count(Step.Action.SKIP);
+            if (creates + changes + deletes > 0) {
                 confirm();
-                apply(plan);
+                skipped += apply(plan);
+            }
+            if (skipped > 0 && !session.flags().is("allow-skipped")) {
+                throw new CommandException(
+                        ExitCode.ERROR,
+                        count(skipped, "key", "s")
+                                + " not reverted because of an ended lease; --allow-skipped accepts that");
             }
         }
     }
@@ -126,7 +140,8 @@ final class BackupRevert {
         }
     }
 
-    private void apply(RevertPlan plan) throws CommandException, IOException {
+    /// Returns the number of keys whose lease has ended since the plan.
+    private long apply(RevertPlan plan) throws CommandException, IOException {
         var reverter = new Reverter(cluster, (step, obstacle) -> session.say(describe(step, obstacle)));
         try {
             reverter.apply(plan);
@@ -140,6 +155,7 @@ final class BackupRevert {
         if (reverter.failed() > 0) {
             throw new CommandException(ExitCode.ERROR, count(reverter.failed(), "key", "s") + " not reverted");
         }
+        return reverter.skipped();
     }
 
     private static String describe(Step step) {
@@ -155,7 +171,9 @@ final class BackupRevert {
             case CHANGED -> "conflict " + key + ": changed meanwhile, and left as it is";
             case LEASE_ENDED ->
                 "skip " + key + ": lease " + Long.toHexString(step.past().getLease()) + " has ended";
-            case TOO_LARGE -> "fail " + key + ": exceeds the cluster's request limit";
+            case TOO_LARGE ->
+                "fail " + key
+                        + ": exceeds the cluster's request limit; raise --max-request-bytes, or read the value from a member that 'backup restore' creates";
         };
     }
 }

@@ -4,6 +4,7 @@ import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.archive.ArchiveCatalog;
 import dev.cetera.ctl.backup.archive.ObjectCache;
+import dev.cetera.ctl.backup.store.Decryption;
 import dev.cetera.ctl.backup.store.ObjectStore;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -19,13 +20,18 @@ import java.nio.file.Path;
 record BackupSource(Disk disk, Catalog catalog) {
     /// Opens the backup, which must have a restorable chain.
     static BackupSource open(Session session) throws CommandException, IOException {
+        return open(session, StoreFlags.decryption(session));
+    }
+
+    /// As [#open(Session)], for a command that opens it repeatedly. Standard input gives its identities only once.
+    static BackupSource open(Session session, Decryption decryption) throws CommandException, IOException {
         var command = "backup " + session.line().command().name();
         var from = session.flags().text("from");
         session.needs(session.words().isEmpty(), command + " takes no arguments; name the directory with --from");
         session.needs(!from.isEmpty(), command + " requires --from");
         var _ = session.format();
         try {
-            var source = read(session, from);
+            var source = read(session, from, decryption);
             var _ = source.catalog.restorable();
             return source;
         } catch (BackupException e) {
@@ -33,8 +39,8 @@ record BackupSource(Disk disk, Catalog catalog) {
         }
     }
 
-    private static BackupSource read(Session session, String from) throws CommandException, IOException {
-        var decryption = StoreFlags.decryption(session);
+    private static BackupSource read(Session session, String from, Decryption decryption)
+            throws CommandException, IOException {
         boolean remote = ObjectStore.isRemote(from);
         if (!remote && !Files.isDirectory(Path.of(from))) {
             throw new BackupException(from + " is not a directory");

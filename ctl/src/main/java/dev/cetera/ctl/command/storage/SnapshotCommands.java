@@ -16,6 +16,7 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
+import dev.cetera.ctl.snapshot.SnapshotStream;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoHumanize;
@@ -133,6 +134,7 @@ public final class SnapshotCommands {
             throw new CommandException(
                     ExitCode.IO, "could not rename " + part + " to " + path + " (" + reason(e, "rename") + ")");
         }
+        Disk.real().syncDirectory(path.toAbsolutePath().resolveSibling(""));
         return version;
     }
 
@@ -150,14 +152,15 @@ public final class SnapshotCommands {
     private static String receive(Session session, Path part) throws CommandException, IOException {
         try (var snapshot = maintenance(session).snapshot();
                 var out = FileChannel.open(part, StandardOpenOption.WRITE)) {
+            var checked = new SnapshotStream(snapshot);
             var chunk = new byte[CHUNK_BYTES];
-            int read = snapshot.read(chunk);
+            int read = checked.read(chunk);
             session.log("clientv3: opened snapshot stream; downloading");
             try (var progress = session.progress(
                     ProgressBar.Visibility.WHEN_IT_TAKES_LONG,
                     Math.max(1, read + snapshot.remaining()),
                     GoHumanize::bytes)) {
-                for (; read >= 0; read = snapshot.read(chunk)) {
+                for (; read >= 0; read = checked.read(chunk)) {
                     for (var bytes = ByteBuffer.wrap(chunk, 0, read); bytes.hasRemaining(); ) {
                         var _ = out.write(bytes);
                     }
@@ -165,10 +168,7 @@ public final class SnapshotCommands {
                 }
             }
             session.log("clientv3: completed snapshot read; closing");
-            if (!SnapshotFile.hasHash(out.size())) {
-                throw new CommandException(
-                        ExitCode.INTERRUPTED, "sha256 checksum not found [bytes: " + out.size() + "]");
-            }
+            checked.checkHash();
             out.force(true);
             return snapshot.storageVersion();
         }

@@ -37,7 +37,11 @@ final class StoreFlags {
 
     static Encryption encryption(Session session) throws CommandException {
         var flags = session.flags();
-        var recipients = flags.list("encrypt-to");
+        // `age-keygen -y` prints one line for each key of a file.
+        var recipients = flags.list("encrypt-to").stream()
+                .flatMap(String::lines)
+                .map(String::strip)
+                .toList();
         // An unset shell variable must not turn encryption off.
         session.needs(!flags.isGiven("encrypt-to") || !recipients.isEmpty(), "--encrypt-to: expected a public key");
         try {
@@ -54,7 +58,8 @@ final class StoreFlags {
                 files.stream().noneMatch(each -> each.contains(Decryption.IDENTITY_PREFIX)),
                 "--identity: got a private key; give the name of the file that holds it");
         try {
-            return Decryption.with(files.stream().map(Path::of).toList());
+            return Decryption.with(
+                    files.stream().map(Path::of).toList(), session.terminal().in());
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments("--identity " + e.getMessage());
         } catch (IOException e) {

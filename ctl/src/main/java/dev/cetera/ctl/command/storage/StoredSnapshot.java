@@ -9,7 +9,7 @@ import dev.cetera.ctl.backup.store.ObjectStore;
 import dev.cetera.ctl.backup.store.TemporaryFile;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.ctl.snapshot.SnapshotFile;
+import dev.cetera.ctl.snapshot.SnapshotStream;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
@@ -43,15 +43,14 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
 
     /// Stores a member's snapshot. An incomplete one never gets the name.
     void save(Snapshot snapshot, Encryption encryption) throws IOException {
-        int first = snapshot.read();
+        var checked = new SnapshotStream(snapshot);
+        int first = checked.read();
         session.log("clientv3: opened snapshot stream; downloading");
         store.put(name, snapshot.remaining(), encryption.of(out -> {
             out.write(first);
-            long size = 1 + snapshot.transferTo(out);
+            var _ = checked.transferTo(out);
             session.log("clientv3: completed snapshot read; closing");
-            if (!SnapshotFile.hasHash(size)) {
-                throw new IOException("sha256 checksum not found [bytes: " + size + "]");
-            }
+            checked.checkHash();
         }));
     }
 

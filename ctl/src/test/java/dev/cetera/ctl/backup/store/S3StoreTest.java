@@ -28,6 +28,7 @@ final class S3StoreTest {
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final HttpServer server;
     private final ObjectStore store;
+    private volatile String authorization = "";
 
     S3StoreTest() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::respond);
@@ -63,6 +64,10 @@ final class S3StoreTest {
             requests.add(line.toString());
             var response = responses.remove();
             exchange.getResponseHeaders().set("ETag", "v1");
+            if (response.status == 301) {
+                exchange.getResponseHeaders().set("x-amz-bucket-region", "eu-west-1");
+            }
+            authorization = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
             exchange.sendResponseHeaders(response.status, response.length == 0 ? -1 : response.length);
             exchange.getResponseBody().write(response.body.getBytes(UTF_8));
             exchange.getResponseBody().flush();
@@ -136,5 +141,23 @@ final class S3StoreTest {
     void invalidSettingsAreNamed() {
         assertThatThrownBy(() -> open("s3:///x", "http://127.0.0.1:1")).hasMessageContaining("s3://BUCKET/PREFIX");
         assertThatThrownBy(() -> open("s3://bucket", "127.0.0.1:1")).hasMessageContaining("expected a URL");
+    }
+
+    @Test
+    void aRedirectToTheRegionOfTheBucketIsFollowed() throws IOException {
+        refuse(301, "PermanentRedirect");
+        reply(200, "<ListBucketResult/>");
+
+        assertThat(store.list("", "")).isEmpty();
+        assertThat(authorization).contains("/eu-west-1/s3/");
+    }
+
+    @Test
+    void aStoreWithoutConditionalWritesIsAPermanentFailure() {
+        refuse(501, "NotImplemented");
+
+        assertThatThrownBy(() -> store.create("x", ObjectStore.Source.of(new byte[1], 1)))
+                .hasMessageContaining("conditional writes (If-None-Match)")
+                .hasFieldOrPropertyWithValue("temporary", false);
     }
 }

@@ -1,0 +1,164 @@
+package dev.cetera.ctl.backup.store;
+
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.nio.channels.UnresolvedAddressException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import software.amazon.awssdk.http.AbortableInputStream;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.HttpExecuteResponse;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpResponse;
+
+/// Sends the SDK's requests with the JDK's [HttpClient]. The SDK's own adapter for `HttpURLConnection` loses the error
+/// with which a store refuses a large upload in place of `100 Continue`. Thread-safe.
+final class S3HttpClient implements SdkHttpClient {
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
+
+    /// The headers that the JDK's client sets itself.
+    private static final Set<String> RESTRICTED = Set.of("connection", "content-length", "expect", "host");
+
+    private final HttpClient client;
+    private final ProxySettings proxies;
+
+    S3HttpClient(SSLContext tls, ProxySettings proxies) {
+        // The JDK would otherwise withhold the user of a proxy's URL from a CONNECT request.
+        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
+        this.proxies = proxies;
+        this.client = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .connectTimeout(CONNECT_TIMEOUT)
+                .sslContext(tls)
+                .proxy(proxies)
+                .build();
+    }
+
+    @Override
+    public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+        return new ExecutableHttpRequest() {
+            @Override
+            public HttpExecuteResponse call() throws IOException {
+                return send(convert(request));
+            }
+
+            // Has no effect, because S3Bucket ends a request by an interrupt.
+            @Override
+            public void abort() {}
+        };
+    }
+
+    private HttpRequest convert(HttpExecuteRequest request) {
+        var head = request.httpRequest();
+        long length =
+                head.firstMatchingHeader("Content-Length").map(Long::parseLong).orElse(0L);
+        var body = request.contentStreamProvider()
+                .filter(_ -> length > 0)
+                .map(content -> BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(content::newStream), length))
+                .orElseGet(BodyPublishers::noBody);
+        var converted = HttpRequest.newBuilder(head.getUri())
+                .method(head.method().name(), body)
+                .expectContinue(length > 0 && head.firstMatchingHeader("Expect").isPresent())
+                .timeout(READ_TIMEOUT.plusSeconds(length / S3Bucket.MIN_BYTES_PER_SECOND));
+        head.forEachHeader((name, values) -> {
+            if (!RESTRICTED.contains(name.toLowerCase(Locale.ROOT))) {
+                values.forEach(value -> converted.header(name, value));
+            }
+        });
+        proxies.authorization(head.getUri()).ifPresent(value -> converted.header("Proxy-Authorization", value));
+        return converted.build();
+    }
+
+    private HttpExecuteResponse send(HttpRequest request) throws IOException {
+        try {
+            var response = client.send(request, HttpResponse.BodyHandlers.ofInputStream());
+            var body = new TimedBody(response.body());
+            return HttpExecuteResponse.builder()
+                    .response(SdkHttpResponse.builder()
+                            .statusCode(response.statusCode())
+                            .headers(response.headers().map())
+                            .build())
+                    .responseBody(AbortableInputStream.create(body, body::abort))
+                    .build();
+        } catch (ConnectException e) { // which has no message
+            var reason = "Connection refused, or no route";
+            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                reason = cause instanceof UnresolvedAddressException ? "Unknown host" : reason;
+            }
+            var proxy = proxies.select(request.uri()).getFirst().address();
+            throw new IOException(reason + ": " + (proxy == null ? request.uri().getAuthority() : "proxy " + proxy), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
+        }
+    }
+
+    @Override
+    public void close() {
+        client.shutdownNow();
+    }
+
+    /// A response body with a timeout for each read, which the JDK's client lacks.
+    private static final class TimedBody extends FilterInputStream {
+        private volatile boolean timedOut;
+
+        TimedBody(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read() throws IOException {
+            var one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            var returned = new CompletableFuture<Boolean>();
+            var _ = returned.completeOnTimeout(false, READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .thenAccept(inTime -> {
+                        if (!inTime) {
+                            timedOut = true;
+                            abort();
+                        }
+                    });
+            try {
+                int count = in.read(into, offset, length);
+                if (!timedOut) {
+                    return count;
+                }
+            } catch (IOException e) {
+                if (!timedOut) {
+                    throw e;
+                }
+            } finally {
+                returned.complete(true);
+            }
+            throw new SocketTimeoutException("Read timed out");
+        }
+
+        /// Closing the JDK's stream does not wait for the rest of the body.
+        void abort() {
+            try {
+                in.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package dev.cetera.ctl.snapshot;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.MessageDigest;
+import java.util.Arrays;
+
+/// Passes a snapshot through, and checks it against the SHA-256 at its end. Confined to one thread.
+public final class SnapshotStream extends InputStream {
+    private final InputStream in;
+    private final MessageDigest digest = SnapshotFile.sha256();
+
+    /// The last bytes read, which are not in the digest because they may be the hash.
+    private byte[] tail = new byte[0];
+
+    private long size;
+
+    public SnapshotStream(InputStream in) {
+        this.in = in;
+    }
+
+    @Override
+    public int read() throws IOException {
+        var one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+        int count = in.read(into, offset, length);
+        if (count > 0) {
+            var joined = Arrays.copyOf(tail, tail.length + count);
+            System.arraycopy(into, offset, joined, tail.length, count);
+            int content = Math.max(0, joined.length - digest.getDigestLength());
+            digest.update(joined, 0, content);
+            tail = Arrays.copyOfRange(joined, content, joined.length);
+            size += count;
+        }
+        return count;
+    }
+
+    /// Checks the stream, which has been read to its end.
+    ///
+    /// @throws IOException if the hash is missing or wrong
+    public void checkHash() throws IOException {
+        if (!SnapshotFile.hasHash(size)) {
+            throw new IOException("sha256 checksum not found [bytes: " + size + "]");
+        }
+        if (!MessageDigest.isEqual(digest.digest(), tail)) {
+            throw new IOException("the received snapshot does not match its sha256 checksum [bytes: " + size + "]");
+        }
+    }
+}
