@@ -6,6 +6,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.AutopilotFile;
+import dev.cetera.node.bootstrap.Replacements;
 import dev.cetera.node.spi.MemberConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +16,10 @@ import java.util.List;
 /// Recognizes the failures that replacing a member repairs, and moves its directory aside. Stateless.
 public final class Damage {
     private static final int COPY_BYTES = 1 << 20;
+    private static final int MAX_REPLACEMENTS = 4;
+
+    /// The pause before the second replacement in a row, in election timeouts.
+    private static final int FIRST_PAUSE_ELECTIONS = 10;
 
     private Damage() {}
 
@@ -40,15 +45,31 @@ public final class Damage {
         new AutopilotFile(0, reason, urls, List.of()).write(disk, config.memberDir());
     }
 
+    /// Returns how long a damaged member waits before it asks to be replaced: not at all the first time, and then
+    /// twice as long each time.
+    ///
+    /// @throws StartException if its replacements have not lasted
+    static long pauseNanos(Disk disk, MemberConfig config, String damage, long unixNanos) throws IOException {
+        int count = Replacements.read(disk, copyDir(config), unixNanos).count();
+        if (count >= MAX_REPLACEMENTS) {
+            throw new StartException(damage + "; this member was replaced " + count + " times in a row, so check the"
+                    + " disk of " + config.dataDir() + (config.walDir() == null ? "" : " and " + config.logDir())
+                    + ". To try again, delete " + copyDir(config).getParent());
+        }
+        return count <= 0 ? 0 : (FIRST_PAUSE_ELECTIONS * config.electionNanos()) << (count - 1);
+    }
+
     /// Returns where the last damaged `member` directory is kept. Its parent is a complete data directory.
     static Path copyDir(MemberConfig config) {
         return config.dataDir().resolve("damaged").resolve("member");
     }
 
     /// Moves the member directory to [#copyDir], in place of an earlier copy. Repeatable until its final rename.
-    static void setAside(Disk disk, MemberConfig config) throws IOException {
+    static void setAside(Disk disk, MemberConfig config, long unixNanos) throws IOException {
         var copy = copyDir(config);
+        int count = Replacements.read(disk, copy, unixNanos).count();
         deleteTree(disk, copy);
+        new Replacements(count + 1, unixNanos).write(disk, config.memberDir());
         disk.createDirectories(config.dataDir().resolve("damaged"));
         disk.syncDirectory(config.dataDir());
         if (config.walDir() != null && disk.isDirectory(config.logDir())) {

@@ -10,6 +10,7 @@ import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.CompletableFutures;
@@ -55,6 +56,8 @@ public final class Joiner {
     private final MemberConfig config;
     private final Environment environment;
     private final NewDirectory directory;
+    private final long pauseNanos;
+    private final long createdNanos;
     private final KnownUrls knownUrls = new KnownUrls();
 
     /// When the first attempt began. The owner serves the peer URLs from then on.
@@ -82,6 +85,10 @@ public final class Joiner {
                 damage.isEmpty()
                         ? 0
                         : ClusterHistory.read(disk, config.memberDir()).clusterId());
+        this.pauseNanos = damage.isEmpty()
+                ? 0
+                : Damage.pauseNanos(disk, config, damage, environment.time().unixNanos());
+        this.createdNanos = environment.time().nanos();
         learn(stored.knownPeerUrls());
     }
 
@@ -209,7 +216,9 @@ public final class Joiner {
             case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
             case JoinPlanner.Alone() -> throw new StartException(damage + "; no other member is known to replace it");
             case JoinPlanner.Request request -> {
-                return request(request, client, blocking);
+                if (mayReplaceDirectory()) {
+                    return request(request, client, blocking);
+                }
             }
             case JoinPlanner.Bootstrap(var cluster) -> {
                 bootstrap(cluster);
@@ -221,6 +230,16 @@ public final class Joiner {
             }
         }
         return CompletableFuture.completedFuture(false);
+    }
+
+    /// Returns whether the cluster may now be asked for a new ID, and otherwise logs what the member waits for.
+    private boolean mayReplaceDirectory() {
+        if (environment.time().nanos() - createdNanos < pauseNanos) {
+            logStatus("autopilot is waiting for " + GoDuration.text(pauseNanos)
+                    + " before it replaces this member again; check the disk of " + config.dataDir());
+            return false;
+        }
+        return true;
     }
 
     private CompletableFuture<Boolean> request(JoinPlanner.Request plan, PeerClient client, Executor blocking)
@@ -291,7 +310,7 @@ public final class Joiner {
                     environment.metrics(),
                     "moving " + config.memberDir() + " to " + Damage.copyDir(config)
                             + ", because the cluster has replaced this damaged member");
-            Damage.setAside(disk, config);
+            Damage.setAside(disk, config, environment.time().unixNanos());
             damage = "";
             directory.prepare();
         }
