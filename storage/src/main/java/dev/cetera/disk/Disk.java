@@ -35,6 +35,11 @@ public interface Disk {
         return OWNER_ONLY_MODE;
     }
 
+    /// Returns the free space that this process can use on the file system of an existing directory.
+    default long usableBytes(Path directory) throws IOException {
+        return Long.MAX_VALUE;
+    }
+
     /// Renames atomically, replacing an existing target.
     void rename(Path from, Path to) throws IOException;
 

@@ -51,6 +51,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public long usableBytes(Path directory) throws IOException {
+        return disk.usableBytes(directory);
+    }
+
+    @Override
     public String mode(Path directory) throws IOException {
         return disk.mode(directory);
     }

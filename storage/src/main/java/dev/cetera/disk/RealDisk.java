@@ -92,6 +92,11 @@ final class RealDisk implements Disk {
     }
 
     @Override
+    public long usableBytes(Path directory) {
+        return directory.toFile().getUsableSpace();
+    }
+
+    @Override
     public void rename(Path from, Path to) throws IOException {
         restarting(() -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
     }

@@ -212,6 +212,11 @@ public final class FakeDisk implements Disk {
         unreadable.add(paths);
     }
 
+    @Override
+    public synchronized long usableBytes(Path directory) {
+        return capacityBytes == Long.MAX_VALUE ? capacityBytes : Math.max(0, capacityBytes - used(root));
+    }
+
     /// The disk is full when its files fill that many bytes, counted in blocks of 4096.
     public synchronized void limitCapacity(long bytes) {
         capacityBytes = bytes;

@@ -57,6 +57,16 @@ record Contact(
         return history;
     }
 
+    /// Returns the size of the leader's backend, which a new member receives, or else of the largest that is reported.
+    static long backendBytes(List<Contact> contacts) {
+        boolean leaderResponds = contacts.stream().anyMatch(Contact::isLeader);
+        return contacts.stream()
+                .filter(contact -> !leaderResponds || contact.isLeader())
+                .mapToLong(contact -> contact.report == null ? 0 : contact.report.getBackendBytes())
+                .max()
+                .orElse(0);
+    }
+
     boolean is(MemberReport.State state) {
         return report != null && report.getState() == state;
     }

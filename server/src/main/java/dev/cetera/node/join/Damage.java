@@ -8,6 +8,7 @@ import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.AutopilotFile;
 import dev.cetera.node.bootstrap.Replacements;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -64,11 +65,44 @@ public final class Damage {
         return config.dataDir().resolve("damaged").resolve("member");
     }
 
-    /// Moves the member directory to [#copyDir], in place of an earlier copy. Repeatable until its final rename.
+    /// Returns whether the new directory fits beside the damaged one. The earlier copy is deleted, and the new key
+    /// index takes the space of the old one.
+    ///
+    /// @param neededBytes see [#neededBytes]
+    static boolean hasSpace(Disk disk, MemberConfig config, long neededBytes) throws IOException {
+        return disk.usableBytes(config.dataDir()) >= neededBytes - treeBytes(disk, copyDir(config));
+    }
+
+    /// Returns the space that a replacement takes in the data directory: a backend, and either a WAL segment with its
+    /// preallocated successor or the copy of a dedicated WAL directory.
+    static long neededBytes(Disk disk, MemberConfig config, long backendBytes, WalOptions wal) throws IOException {
+        return backendBytes + (config.walDir() == null ? 2 * wal.segmentBytes() : fileBytes(disk, config.logDir()));
+    }
+
+    /// Returns the size of a directory's files, without its subdirectories.
+    private static long fileBytes(Disk disk, Path dir) throws IOException {
+        long bytes = 0;
+        for (var name : disk.isDirectory(dir) ? disk.list(dir) : List.<String>of()) {
+            bytes += disk.isDirectory(dir.resolve(name)) ? 0 : disk.size(dir.resolve(name));
+        }
+        return bytes;
+    }
+
+    private static long treeBytes(Disk disk, Path dir) throws IOException {
+        long bytes = fileBytes(disk, dir);
+        for (var name : disk.isDirectory(dir) ? disk.list(dir) : List.<String>of()) {
+            bytes += treeBytes(disk, dir.resolve(name));
+        }
+        return bytes;
+    }
+
+    /// Moves the member directory to [#copyDir], in place of an earlier copy, and without its key index, which is
+    /// derived. Repeatable until its final rename.
     static void setAside(Disk disk, MemberConfig config, long unixNanos) throws IOException {
         var copy = copyDir(config);
         int count = Replacements.read(disk, copy, unixNanos).count();
         deleteTree(disk, copy);
+        deleteTree(disk, config.indexDir());
         new Replacements(count + 1, unixNanos).write(disk, config.memberDir());
         disk.createDirectories(config.dataDir().resolve("damaged"));
         disk.syncDirectory(config.dataDir());

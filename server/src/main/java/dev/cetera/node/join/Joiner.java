@@ -216,7 +216,7 @@ public final class Joiner {
             case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
             case JoinPlanner.Alone() -> throw new StartException(damage + "; no other member is known to replace it");
             case JoinPlanner.Request request -> {
-                if (mayReplaceDirectory()) {
+                if (mayReplaceDirectory(contacts)) {
                     return request(request, client, blocking);
                 }
             }
@@ -225,18 +225,32 @@ public final class Joiner {
                 return CompletableFuture.completedFuture(true);
             }
             case JoinPlanner.Start start -> {
-                start(start, planner.history());
-                return CompletableFuture.completedFuture(true);
+                if (start.id() == id || mayReplaceDirectory(contacts)) {
+                    start(start, planner.history());
+                    return CompletableFuture.completedFuture(true);
+                }
             }
         }
         return CompletableFuture.completedFuture(false);
     }
 
-    /// Returns whether the cluster may now be asked for a new ID, and otherwise logs what the member waits for.
-    private boolean mayReplaceDirectory() {
+    /// Returns whether a damaged directory, if any, may now be replaced, and otherwise logs what the member waits for.
+    private boolean mayReplaceDirectory(List<Contact> contacts) throws IOException {
+        if (damage.isEmpty()) {
+            return true;
+        }
         if (environment.time().nanos() - createdNanos < pauseNanos) {
             logStatus("autopilot is waiting for " + GoDuration.text(pauseNanos)
                     + " before it replaces this member again; check the disk of " + config.dataDir());
+            return false;
+        }
+        long needed = Damage.neededBytes(disk, config, Contact.backendBytes(contacts), environment.walOptions());
+        if (!Damage.hasSpace(disk, config, needed)) {
+            logStatus("autopilot is waiting for " + Math.ceilDiv(needed, 1 << 20) + " MiB of free space in "
+                    + config.dataDir()
+                    + ", for a new copy beside the damaged one; free that space, or stop the member, move "
+                    + config.memberDir() + (config.walDir() == null ? "" : " and " + config.logDir())
+                    + " to another disk, and start it");
             return false;
         }
         return true;
