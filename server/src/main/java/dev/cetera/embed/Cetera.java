@@ -29,6 +29,7 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
+import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Node;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.FirstStart;
@@ -241,10 +242,15 @@ public final class Cetera implements AutoCloseable {
         }
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
+        var clientTls = listeners.remoteClientTls();
         peer.serve(
                 all,
                 PeerEndpoints.router(node, dialing::certificateRejection)
-                        .with(AutopilotEndpoints.routes(node, listeners::verifiesPeers)));
+                        .with(AutopilotEndpoints.routes(
+                                node,
+                                request -> new JoinCredentials(
+                                        listeners.verifiesPeers(),
+                                        () -> JoinSignatures.rejection(clientTls, request)))));
         peerTransport.start(running.inbound());
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(client::disconnect);

@@ -64,7 +64,12 @@ final class JoinStep {
             }
         };
         var environment = new Joiner.Environment(
-                Disk.real(), WalOptions.DEFAULTS, TimeSource.system(), new SecureRandom(), metrics);
+                Disk.real(),
+                WalOptions.DEFAULTS,
+                TimeSource.system(),
+                new SecureRandom(),
+                metrics,
+                request -> JoinSignatures.sign(config, request));
         var member = DiskMember.memberConfig(config);
         var damage = "";
         while (true) {

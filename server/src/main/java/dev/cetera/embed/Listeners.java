@@ -210,6 +210,22 @@ public final class Listeners {
         return List.copyOf(byAddress.values());
     }
 
+    /// Returns the TLS of the client port, or null if other hosts can reach that port without TLS. Called after
+    /// [#clients].
+    @Nullable
+    ServerTls remoteClientTls() {
+        var urls = Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
+                .toList();
+        return urls.stream().anyMatch(Url::isSecure) && urls.stream().allMatch(url -> url.isSecure() || isLocal(url))
+                ? clientTls
+                : null;
+    }
+
+    private static boolean isLocal(Url url) {
+        var address = NetUtil.createInetAddressFromIpAddressString(url.host());
+        return url.isSocketFile() || url.host().equals("localhost") || (address != null && address.isLoopbackAddress());
+    }
+
     /// Returns the listen address for a metrics URL.
     MuxListener.Address measuring(Url url) throws IOException {
         if (url.isSecure() && clients.isEmpty()) {

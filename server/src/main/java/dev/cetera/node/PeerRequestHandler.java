@@ -65,7 +65,6 @@ public interface PeerRequestHandler {
 
     /// Handles a request to join the cluster, which its sender repeats until the member list contains its ID.
     ///
-    /// @param certified whether the peer port has verified the sender's certificate
     /// @param callback fails with `NOT_CAPABLE` unless this member runs autopilot
-    void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback);
+    void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback);
 }

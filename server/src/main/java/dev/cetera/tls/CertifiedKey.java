@@ -47,15 +47,20 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         return new CertifiedKey(key, chain);
     }
 
+    /// Returns the signature algorithm for a kind of key.
+    static Signature signature(PublicKey publicKey) throws GeneralSecurityException {
+        return Signature.getInstance(
+                switch (publicKey.getAlgorithm()) {
+                    case "RSA" -> "SHA256withRSA";
+                    case "EC" -> "SHA256withECDSA";
+                    default -> publicKey.getAlgorithm();
+                });
+    }
+
     private static boolean isKeyPair(PrivateKey key, PublicKey publicKey) {
-        var algorithm = switch (publicKey.getAlgorithm()) {
-            case "RSA" -> "SHA256withRSA";
-            case "EC" -> "SHA256withECDSA";
-            default -> publicKey.getAlgorithm();
-        };
         try {
             byte[] sample = {1, 2, 3};
-            var signer = Signature.getInstance(algorithm);
+            var signer = signature(publicKey);
             signer.initSign(key);
             signer.update(sample);
             var signed = signer.sign();

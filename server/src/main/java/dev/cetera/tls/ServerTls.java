@@ -41,7 +41,8 @@ public final class ServerTls {
         HTTP_1_AND_2
     }
 
-    private record Material(SslContext http1, SslContext both, CaTrustManager trust, RevocationList revocations) {}
+    private record Material(
+            SslContext http1, SslContext both, CaTrustManager trust, RevocationList revocations, ClientAuth auth) {}
 
     private ServerTls(Supplier<Material> current, Rules rules) {
         this.current = current;
@@ -68,7 +69,8 @@ public final class ServerTls {
                 SslContexts.http1Server(certifiedKey, caTrustManager, auth, policy),
                 SslContexts.server(certifiedKey, caTrustManager, auth, policy),
                 caTrustManager,
-                SslContexts.revocations(side));
+                SslContexts.revocations(side),
+                auth);
     }
 
     /// Checks that a certificate and a key can be read and match each other.
@@ -102,6 +104,15 @@ public final class ServerTls {
         checkChain(shown);
         if (looksUpNames() && remote instanceof InetSocketAddress address) {
             PeerAddressVerifier.check(shown.getFirst(), address.getAddress());
+        }
+    }
+
+    /// Checks that the signer of some data could connect to this listener.
+    ///
+    /// @throws TlsException if it would be rejected
+    public void admit(SignedData signed, byte[] data) throws TlsException {
+        if (current.get().auth() == ClientAuth.REQUIRE) {
+            checkChain(signed.signer(data));
         }
     }
 

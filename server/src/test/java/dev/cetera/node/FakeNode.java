@@ -544,9 +544,9 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback) {
+    public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
         seen.add(request);
-        answer(callback, JoinResponse.newBuilder().setRefused(!certified).build());
+        answer(callback, JoinResponse.newBuilder().setRefused(!credentials.peerCertificate()).build());
     }
 
     @Override

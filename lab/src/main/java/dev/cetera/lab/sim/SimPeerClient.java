@@ -10,6 +10,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.cluster.Member;
 import dev.cetera.node.Callback;
+import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
@@ -214,6 +215,9 @@ final class SimPeerClient implements PeerClient {
 
     @Override
     public CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
-        return send(peerUrl, (peer, response) -> peer.desk().join(request, false, to(response, response::complete)));
+        return send(
+                peerUrl,
+                (peer, response) ->
+                        peer.desk().join(request, JoinCredentials.NOT_NEEDED, to(response, response::complete)));
     }
 }

@@ -13,6 +13,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.raft.ConfChangeResult;
@@ -95,7 +96,7 @@ public final class Autopilot {
     }
 
     /// See [dev.cetera.node.PeerRequestHandler#join].
-    public void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback) {
+    public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
         if (engine.status().leader() == 0) {
             var waits = lastPlan.waits();
             callback.done(JoinResponse.newBuilder()
@@ -103,7 +104,7 @@ public final class Autopilot {
                     .build());
             return;
         }
-        joinRequests.add(request, certified, Callback.onTheWayTo(callback, refusal -> {
+        joinRequests.add(request, credentials, Callback.onTheWayTo(callback, refusal -> {
             var response = lastPlan.responses().get(request.getID());
             if (!refusal.isEmpty()) {
                 LOG.warning("refused the join request of " + Log.shown(request.getName()) + ": " + refusal);

@@ -9,6 +9,7 @@ import dev.cetera.cluster.PeerUrls;
 import dev.cetera.logs.Log;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
+import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.engine.Engine;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -19,6 +20,7 @@ import java.util.Map;
 final class JoinRequests {
     private static final int MAX_CANDIDATES = 32;
     private static final int MAX_REQUEST_BYTES = 8 << 10;
+    private static final int MAX_CERTIFICATES = 16;
 
     /// How long a request stays valid without being repeated, in election timeouts.
     private static final int EXPIRY_ELECTIONS = 5;
@@ -41,11 +43,13 @@ final class JoinRequests {
 
     /// Records a valid and authorized request.
     ///
-    /// @param certified whether the peer port has verified the caller's certificate
     /// @param callback receives the reason for a permanent refusal, or an empty string
-    void add(JoinRequest request, boolean certified, Callback<String> callback) {
-        if (request.getID() == 0 || request.getSerializedSize() > MAX_REQUEST_BYTES) {
-            callback.done("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes");
+    void add(JoinRequest request, JoinCredentials credentials, Callback<String> callback) {
+        if (request.getID() == 0
+                || request.toBuilder().clearCertificates().build().getSerializedSize() > MAX_REQUEST_BYTES
+                || request.getCertificatesCount() > MAX_CERTIFICATES) {
+            callback.done("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes and "
+                    + MAX_CERTIFICATES + " certificates");
             return;
         }
         if (request.getClusterID() != 0 && request.getClusterID() != engine.clusterId()) {
@@ -67,18 +71,28 @@ final class JoinRequests {
                 callback.refused(Refusal.TOO_MANY_REQUESTS);
             }
         };
-        if (certified) {
+        if (credentials.peerCertificate()) {
             accept.run();
         } else {
             // A member that lags may not know that authentication has been enabled.
-            engine.linearize(Callback.onTheWayTo(callback, _ -> authorize(request, callback, accept)));
+            engine.linearize(Callback.onTheWayTo(callback, _ -> authorize(request, credentials, callback, accept)));
         }
     }
 
-    private void authorize(JoinRequest request, Callback<String> callback, Runnable accept) {
+    private void authorize(
+            JoinRequest request, JoinCredentials credentials, Callback<String> callback, Runnable accept) {
         var auth = engine.machine().accounts().now();
         if (!auth.enabled()) {
-            accept.run();
+            passwords.later(callback, () -> {
+                var rejection = credentials.clientRejection().get();
+                if (rejection.isEmpty()) {
+                    accept.run();
+                } else {
+                    callback.done("the client port requires a certificate and the peer port does not verify any; set"
+                            + " --cert-file or --client-cert-file to one that the client port accepts, or use"
+                            + " 'member add' (" + rejection.replaceAll("\\p{Cc}", "?") + ")");
+                }
+            });
         } else if (request.getUser().isEmpty()) {
             callback.done("authentication is enabled and the peer port does not verify certificates; set --join-user"
                     + " and --join-password to a user with the role root");

@@ -44,10 +44,10 @@ record JoinPlanner(
     /// Create a cluster of these members.
     record Bootstrap(InitialCluster.Resolved cluster) implements Decision {}
 
-    /// Send the join request to these peer URLs.
+    /// Send the join request to these members.
     ///
     /// @param hasLeader whether any of them knows a leader
-    record Request(List<String> urls, PeerClient.ClusterView cluster, Version release, boolean hasLeader)
+    record Request(List<Contact> admitting, PeerClient.ClusterView cluster, Version release, boolean hasLeader)
             implements Decision {}
 
     /// Draw another ID, because the cluster has added this one at a peer URL that the member has left.
@@ -178,7 +178,7 @@ record JoinPlanner(
                         + MemberId.text(added.get().id()));
             }
         }
-        return new Request(admitting.stream().map(Contact::url).toList(), view, release, hasLeader);
+        return new Request(admitting, view, release, hasLeader);
     }
 
     /// A voter keeps its ID at any URL, because the quorum may depend on it.

@@ -50,7 +50,24 @@ public final class Joiner {
     ///
     /// @param random draws the member ID; it must not repeat after a loss of the disk
     public record Environment(
-            Disk disk, WalOptions walOptions, TimeSource time, RandomGenerator random, NodeMetrics metrics) {}
+            Disk disk,
+            WalOptions walOptions,
+            TimeSource time,
+            RandomGenerator random,
+            NodeMetrics metrics,
+            Signer signer) {
+        /// Creates the environment of a member without a certificate.
+        public Environment(
+                Disk disk, WalOptions walOptions, TimeSource time, RandomGenerator random, NodeMetrics metrics) {
+            this(disk, walOptions, time, random, metrics, request -> request);
+        }
+    }
+
+    /// Adds the member's client certificate to a join request.
+    @FunctionalInterface
+    public interface Signer {
+        JoinRequest sign(JoinRequest request) throws IOException;
+    }
 
     private final Disk disk;
     private final MemberConfig config;
@@ -270,8 +287,11 @@ public final class Joiner {
                 .setUser(config.settings().get(MemberSetting.JOIN_USER))
                 .setPassword(config.settings().get(MemberSetting.JOIN_PASSWORD))
                 .build();
-        var pending = plan.urls().stream()
-                .map(url -> client.join(url, request).exceptionally(_ -> JoinResponse.getDefaultInstance()))
+        var signed = environment.signer().sign(request);
+        // Earlier builds refuse a request that a long certificate chain has made too large.
+        var pending = plan.admitting().stream()
+                .map(contact -> client.join(contact.url(), contact.reportsHistory() ? signed : request)
+                        .exceptionally(_ -> JoinResponse.getDefaultInstance()))
                 .toList();
         return CompletableFutures.all(pending)
                 .thenApplyAsync(

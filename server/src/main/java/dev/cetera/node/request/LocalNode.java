@@ -54,6 +54,7 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
 import dev.cetera.node.RawRangeResponse;
@@ -404,12 +405,12 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void join(JoinRequest request, boolean certified, Callback<JoinResponse> callback) {
+    public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
         var autopilot = autopilot();
         if (autopilot == null) {
             callback.refused(Refusal.NOT_CAPABLE);
         } else {
-            autopilot.join(request, certified, callback);
+            autopilot.join(request, credentials, callback);
         }
     }
 

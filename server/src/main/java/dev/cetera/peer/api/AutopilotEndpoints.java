@@ -10,10 +10,11 @@ import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.node.Callback;
+import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Node;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Serves Cetera's own peer endpoints for autopilot and the cluster status. Stateless.
@@ -24,13 +25,14 @@ public final class AutopilotEndpoints {
 
     /// Returns the routes of a running member.
     ///
-    /// @param certified returns whether the peer port admits only callers with a verified certificate
-    public static Map<String, HttpRouter.Handler> routes(Node node, BooleanSupplier certified) {
+    /// @param credentials returns what the certificates of a join request prove
+    public static Map<String, HttpRouter.Handler> routes(
+            Node node, Function<JoinRequest, JoinCredentials> credentials) {
         return Map.of(
                 REPORT,
                 report(node::report),
                 "/members/join",
-                (request, reply) -> join(node, certified.getAsBoolean(), request, reply));
+                (request, reply) -> join(node, credentials, request, reply));
     }
 
     public static HttpRouter.Handler report(Supplier<MemberReport> report) {
@@ -38,7 +40,8 @@ public final class AutopilotEndpoints {
                 reply.accept(request.method().equals("GET") ? protobuf(report.get()) : Response.notAllowed("GET"));
     }
 
-    private static void join(Node node, boolean certified, Request request, Consumer<Response> reply) {
+    private static void join(
+            Node node, Function<JoinRequest, JoinCredentials> credentials, Request request, Consumer<Response> reply) {
         if (!request.method().equals("POST")) {
             reply.accept(Response.notAllowed("POST"));
             return;
@@ -50,7 +53,7 @@ public final class AutopilotEndpoints {
             reply.accept(Response.error(400, "error unmarshalling request"));
             return;
         }
-        node.join(parsed, certified, new Callback<>() {
+        node.join(parsed, credentials.apply(parsed), new Callback<>() {
             @Override
             public void done(JoinResponse response) {
                 reply.accept(protobuf(response));
