@@ -13,6 +13,7 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.config.Config;
+import dev.cetera.tls.TestAuthority;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -170,6 +171,28 @@ class AutopilotTest {
         assertThat(a.keys()).isEqualTo(1);
         assertThat(a.status().getMembersList()).noneMatch(member -> member.getID() == formerId);
         assertThat(a.status().getFailureTolerance()).isEqualTo(1);
+    }
+
+    @Test
+    void aJoinNeedsTheCertificateThatTheClientPortRequires() throws Exception {
+        var ca = new TestAuthority(dir, "ca");
+        var certificate = ca.sign("member", TestAuthority.Wish.of("member"));
+        String[] tls = {
+            "--listen-client-urls=https://127.0.0.1:0",
+            "--advertise-client-urls=https://127.0.0.1:0",
+            "--cert-file=" + certificate.certificate(),
+            "--key-file=" + certificate.key(),
+            "--trusted-ca-file=" + ca.file(),
+            "--client-cert-auth"
+        };
+        var a = new Host("a").start(tls);
+        var anonymous = new Host("anonymous").start("--join=" + a.url());
+        assertThatThrownBy(() -> anonymous.started.get(SOON.toSeconds(), TimeUnit.SECONDS))
+                .hasMessageContaining("the client port requires a certificate");
+
+        var b = new Host("b");
+        b.flags.add("--join=" + a.url());
+        b.start(tls).started.get(SOON.toSeconds(), TimeUnit.SECONDS).awaitServing(SOON.toMillis());
     }
 
     @Test

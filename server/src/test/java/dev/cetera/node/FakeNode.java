@@ -546,7 +546,11 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
         seen.add(request);
-        answer(callback, JoinResponse.newBuilder().setRefused(!credentials.peerCertificate()).build());
+        answer(
+                callback,
+                JoinResponse.newBuilder()
+                        .setRefused(!credentials.peerCertificate())
+                        .build());
     }
 
     @Override
