@@ -126,6 +126,44 @@ class AutopilotInteropTest {
     }
 
     @Test
+    void stepsOfAnOperatorLeaveOneHealthyCluster() throws Exception {
+        var latest = OURS.withFlags(LATEST);
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(latest));
+        var first = cluster.member(0);
+        ctl(first).ok("put key VALUE-A");
+        var second = cluster.add("second", first).start(OURS);
+        var third = join(first, "third");
+        awaitHealthyVoters(cluster, first, 3);
+
+        // One start lacks the volume, and has a forgotten flag.
+        var volume = evidence.directory().resolve("volume");
+        second.kill();
+        Files.move(second.dataDir(), volume);
+        second.start(OURS, "--force-new-cluster");
+        awaitHealthyVoters(cluster, second, 3);
+        second.kill();
+        wipe(second);
+        Files.move(volume, second.dataDir());
+        second.start(OURS);
+        awaitHealthyVoters(cluster, second, 3);
+
+        // The only initial member leaves, and starts empty.
+        ctl(third).ok("cluster leave m1");
+        assertThat(first.awaitExit()).isZero();
+        wipe(first);
+        first.start(latest);
+        assertThat(ctl(first).ok("get key")).contains("VALUE-A");
+        awaitHealthyVoters(cluster, first, 3);
+
+        // A new cluster gets its name and address.
+        first.kill();
+        wipe(first);
+        first.start(latest, "--initial-cluster-token=another");
+        assertThat(ctl(first).ok("get key")).isEmpty();
+        assertThat(ctl(third).ok("get key")).contains("VALUE-A");
+    }
+
+    @Test
     void aDamagedValueAndAMinorityHashLeadToAReplacement() throws Exception {
         var latest = OURS.withFlags(LATEST);
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(latest, latest, latest));
