@@ -48,9 +48,12 @@ public final class CatchUp implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var commandLine = Objects.requireNonNull(spec).commandLine();
-        if (options.writeSize < 1 || options.writeRate < options.writeSize || options.killEvery <= 0) {
+        if (options.writeSize < 1
+                || options.writeRate < options.writeSize
+                || Math.min(options.killEvery, options.timeout) <= 0) {
             throw new ParameterException(
-                    commandLine, "expected a positive --kill-every, and a --write-size from 1 to --write-rate");
+                    commandLine,
+                    "expected a positive --kill-every and --timeout, and a --write-size from 1 to --write-rate");
         }
         List<Program> programs = serverOptions.programs().stream()
                 .map(program -> program.withHeap(options.heap))

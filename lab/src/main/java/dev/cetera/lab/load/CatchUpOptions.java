@@ -77,6 +77,12 @@ final class CatchUpOptions {
             description = "Interval of the phase killed (default: ${DEFAULT-VALUE}).")
     double killEvery = 20;
 
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "Time after which a member counts as not catching up (default: ${DEFAULT-VALUE}).")
+    double timeout = 600;
+
     boolean has(Phase phase) {
         return phases.contains(phase);
     }

@@ -3,6 +3,7 @@ package dev.cetera.lab.load;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +88,7 @@ final class CatchUpRun {
     private void startWithKills(Program starting) throws IOException, InterruptedException {
         long begin = System.nanoTime();
         int kills = 0;
-        while (!servesBeforeKill(starting)) {
+        while (!servesWithin(options.killEvery, leader, starting, lastKey(), response -> response.getKvsCount() == 1)) {
             if (++kills == MAX_KILLS) {
                 throw new IOException("no start finished in " + kills + " attempts:\n" + leader.logTail());
             }
@@ -95,14 +97,17 @@ final class CatchUpRun {
         add(starting, "  kills", kills);
     }
 
-    private boolean servesBeforeKill(Program starting) throws IOException, InterruptedException {
-        leader.launch(starting, FilledStore.QUOTA_FLAG);
-        var process = ProcessHandle.of(leader.pid()).orElseThrow();
+    /// Starts a member, and kills it unless it gives an `expected` response in time.
+    private static boolean servesWithin(
+            double seconds, Member member, Program starting, RangeRequest read, Predicate<RangeResponse> expected)
+            throws IOException, InterruptedException {
+        member.launch(starting, FilledStore.QUOTA_FLAG);
+        var process = ProcessHandle.of(member.pid()).orElseThrow();
         var due = new CompletableFuture<Boolean>()
-                .completeOnTimeout(true, Math.round(options.killEvery * 1000), TimeUnit.MILLISECONDS);
+                .completeOnTimeout(true, Math.round(seconds * 1000), TimeUnit.MILLISECONDS);
         var _ = due.thenRun(process::destroyForcibly);
         try {
-            var _ = FirstRead.seconds(leader, () -> {}, lastKey(), response -> response.getKvsCount() == 1);
+            var _ = FirstRead.seconds(member, () -> {}, read, expected);
             return true;
         } catch (IOException exited) {
             if (!due.isDone()) {
@@ -138,11 +143,10 @@ final class CatchUpRun {
                 meter.reset();
                 Stopwatch.pass(options.warmUp / 3);
                 add(program, "put p99 before the join, ms", meter.interval().getValueAtPercentile(99) / 1e6);
-                catchUp("join", learner, meter);
-                if (options.has(Phase.RETURN)) {
+                if (catchUp("join", learner, meter) && options.has(Phase.RETURN)) {
                     learner.kill();
                     Stopwatch.pass(options.absence);
-                    catchUp("return", learner, meter);
+                    var _ = catchUp("return", learner, meter);
                 }
             } finally {
                 meter.stop();
@@ -153,28 +157,36 @@ final class CatchUpRun {
     }
 
     /// Starts the learner, and waits until it is less than one second of writes behind the leader.
-    private void catchUp(String title, Member learner, Meter meter) throws IOException, InterruptedException {
+    ///
+    /// @return false if it was killed at the timeout
+    private boolean catchUp(String title, Member learner, Meter meter) throws IOException, InterruptedException {
         long snapshotsBefore = snapshotsSent();
         double cpuBefore = cpuSeconds(leader);
         meter.reset();
-        double seconds = FirstRead.seconds(
+        long begin = System.nanoTime();
+        boolean caughtUp = servesWithin(
+                options.timeout,
                 learner,
-                () -> learner.launch(program, FilledStore.QUOTA_FLAG),
+                program,
                 lastKey().toBuilder().setSerializable(true).build(),
                 response -> response.getKvsCount() == 1
                         && response.getHeader().getRevision() + putsPerSecond()
                                 > cluster.status(leader).getHeader().getRevision());
+        double seconds = (System.nanoTime() - begin) / 1e9;
         Histogram puts = meter.interval();
-        add(program, title + ", s", seconds);
+        add(program, title + (caughtUp ? ", s" : ": not caught up after, s"), seconds);
         add(program, title + ": snapshots", (double) (snapshotsSent() - snapshotsBefore));
         add(program, title + ": written, MB/s", puts.getTotalCount() * 1e-6 * options.writeSize / seconds);
         add(program, title + ": put p99, ms", puts.getValueAtPercentile(99) / 1e6);
         add(program, title + ": longest put, ms", puts.getMaxValue() / 1e6);
         add(program, title + ": CPU time of the leader, s", cpuSeconds(leader) - cpuBefore);
-        add(program, title + ": CPU time of the learner, s", cpuSeconds(learner));
+        if (caughtUp) {
+            add(program, title + ": CPU time of the learner, s", cpuSeconds(learner));
+        }
         if (!meter.errors().isEmpty()) {
             progress.println("  " + program.name() + " " + title + ": puts failed: " + meter.errors());
         }
+        return caughtUp;
     }
 
     private int putsPerSecond() {
