@@ -11,6 +11,9 @@ import dev.cetera.node.spi.ResumableSource;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.TransferManifest;
+import dev.cetera.snap.PartialTransfers;
+import dev.cetera.snap.Snapshots;
+import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -62,6 +65,12 @@ final class SnapshotTransfer {
     /// The incarnation of the receiver that got the first bytes, or -1.
     private int receiverLife = -1;
 
+    /// The bytes of a resumable transfer as the receiver last got them.
+    private byte[] delivered = {};
+
+    /// Whether the receiver has completed the transfer, and gets it again as if it had named the offset just before.
+    private boolean repeating;
+
     private int retries;
     private boolean flipped;
     private boolean senderDamaged;
@@ -89,6 +98,7 @@ final class SnapshotTransfer {
             source = resumable;
             manifest = new TransferManifest(
                     message.term(), message.snapshot().meta().index(), random.nextLong(), resumable.partSizes());
+            delivered = new byte[Math.toIntExact(manifest.bytes())];
         }
         sender.soon(senderLife, link.delay(), () -> new Connection(to).begin());
     }
@@ -181,7 +191,8 @@ final class SnapshotTransfer {
             if (manifest == null) {
                 sink = to.engine().receiveSnapshot(message);
             } else {
-                var resumption = to.engine().resumption(manifest);
+                var resumption =
+                        repeating ? new Resumption.From(0) : to.engine().resumption(manifest);
                 if (!(resumption instanceof Resumption.From(long from))) {
                     link.count("not needed");
                     finish(resumption instanceof Resumption.Delivered);
@@ -192,6 +203,7 @@ final class SnapshotTransfer {
                 link.count(offset == 0 ? "begun" : life == receiverLife ? "resumed" : "resumed after a restart");
                 sink = to.engine().resumeSnapshot(message, manifest, offset);
                 injectFault(bytes, offset);
+                System.arraycopy(bytes, offset, delivered, offset, bytes.length - offset);
             }
             for (int at = offset; at < bytes.length; at += CHUNK_BYTES) {
                 chunks.add(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + CHUNK_BYTES)));
@@ -204,10 +216,10 @@ final class SnapshotTransfer {
         }
 
         private void injectFault(byte[] bytes, int offset) {
-            if (random.nextInt(8) == 0) {
-                // Half of the flips hit the index, which is much smaller than the database.
+            if (random.nextInt(4) == 0) {
+                // Most flips hit the index, which is much smaller than the database.
                 int index = (int) snapshot.database().size();
-                int from = random.nextBoolean() && index < bytes.length ? Math.max(offset, index) : offset;
+                int from = random.nextInt(4) > 0 && index < bytes.length ? Math.max(offset, index) : offset;
                 int at = random.nextInt(from, bytes.length);
                 bytes[at] = (byte) (bytes[at] ^ (1 << random.nextInt(8)));
                 flipped = true;
@@ -223,10 +235,30 @@ final class SnapshotTransfer {
                 open.write(ByteBuffer.wrap(chunks.get(chunk)));
                 next(() -> write(chunk + 1));
             } else if (breaks) {
+                if (manifest != null) {
+                    checkDurable(manifest);
+                }
                 interrupt();
             } else {
                 complete(open);
             }
+        }
+
+        /// Checks that after a power loss the receiver would continue behind bytes that it still has.
+        private void checkDurable(TransferManifest sent) throws IOException {
+            var crashed = to.disk().copy().crash();
+            int offset = (int) new Snapshots(crashed, Host.SNAPSHOTS, (_, _) -> {})
+                    .partialTransfers()
+                    .offset(sent);
+            var stored = new ByteArrayOutputStream();
+            for (var name : crashed.list(Host.SNAPSHOTS)) {
+                if (name.startsWith(PartialTransfers.name(sent))) {
+                    stored.writeBytes(crashed.bytes(Host.SNAPSHOTS.resolve(name)));
+                }
+            }
+            check(
+                    stored.size() >= offset && Arrays.equals(stored.toByteArray(), 0, offset, delivered, 0, offset),
+                    () -> to + " would resume a transfer behind bytes that a power loss has damaged");
         }
 
         private void complete(SnapshotSink open) throws IOException {
@@ -245,7 +277,13 @@ final class SnapshotTransfer {
             }
             link.count(COMPLETE);
             trace.add(to.name, "has the snapshot");
-            finish(random.nextInt(10) > 0);
+            if (manifest != null && !repeating && random.nextInt(4) == 0) {
+                repeating = true;
+                link.count("repeated");
+                interrupt();
+            } else {
+                finish(random.nextInt(10) > 0);
+            }
         }
 
         private void interrupt() {
