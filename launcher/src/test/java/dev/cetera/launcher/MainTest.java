@@ -18,6 +18,8 @@ import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
+import dev.cetera.raft.Role;
+import dev.cetera.raft.Status;
 import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.testkit.Await;
 import io.grpc.InternalChannelz;
@@ -150,6 +152,11 @@ final class MainTest {
         @Override
         public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
             throw new IOException("no");
+        }
+
+        @Override
+        public Status status() {
+            return new Status(memberId(), 1, 0, Role.FOLLOWER, 0, 0, 0);
         }
 
         @Override

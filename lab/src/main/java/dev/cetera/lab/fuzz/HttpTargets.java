@@ -16,6 +16,8 @@ import dev.cetera.peer.rafthttp.PeerOptions;
 import dev.cetera.peer.rafthttp.PeerTransport;
 import dev.cetera.peer.rafthttp.TransportMetrics;
 import dev.cetera.raft.Message;
+import dev.cetera.raft.Role;
+import dev.cetera.raft.Status;
 import dev.cetera.raftpb.MessageCodec;
 import dev.cetera.raftpb.TransferManifest;
 import dev.cetera.tls.ClientTls;
@@ -206,6 +208,11 @@ final class HttpTargets {
         @Override
         public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
             throw new IOException("no room");
+        }
+
+        @Override
+        public Status status() {
+            return new Status(memberId(), 1, 0, Role.FOLLOWER, 0, 0, 0);
         }
 
         @Override

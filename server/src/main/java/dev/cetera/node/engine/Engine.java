@@ -515,6 +515,7 @@ public final class Engine implements RaftReceiver {
         return passwordHasher;
     }
 
+    @Override
     public Status status() {
         return raft.status();
     }

@@ -2,6 +2,7 @@ package dev.cetera.node.spi;
 
 import dev.cetera.cluster.Membership;
 import dev.cetera.raft.Message;
+import dev.cetera.raft.Status;
 import dev.cetera.raftpb.TransferManifest;
 import java.io.Closeable;
 import java.io.IOException;
@@ -15,6 +16,9 @@ public interface RaftReceiver {
 
     /// Returns the current and removed members as of the last applied entry.
     Membership membership();
+
+    /// Returns the latest raft status.
+    Status status();
 
     /// Accepts a well-formed message from another member. Returns false if it was dropped because the queue is full
     /// or the message does not belong here (it is for another member, or from a removed one). Raft tolerates the

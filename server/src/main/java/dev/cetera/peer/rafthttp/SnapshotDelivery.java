@@ -149,8 +149,10 @@ final class SnapshotDelivery {
             }
             request.open(url, head);
             writeMessage(request);
+            var throttle = new TransferThrottle(peerContext.time().nanos());
             for (int read = request.copy(body); read >= 0; read = request.copy(body)) {
                 position += read;
+                yieldToReplication(throttle);
             }
             if (position != size) {
                 return new Result("read " + position + " bytes, but the database size is " + size, false);
@@ -166,6 +168,15 @@ final class SnapshotDelivery {
         } finally {
             upload = null;
             request.close();
+        }
+    }
+
+    private void yieldToReplication(TransferThrottle throttle) throws InterruptedException {
+        var raft = peerContext.inbound().status();
+        while (throttle.mustPause(
+                raft.lastIndex(), raft.commit(), peerContext.time().nanos())) {
+            TimeUnit.MILLISECONDS.sleep(1);
+            raft = peerContext.inbound().status();
         }
     }
 

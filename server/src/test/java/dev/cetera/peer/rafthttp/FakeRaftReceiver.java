@@ -4,6 +4,8 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
+import dev.cetera.raft.Role;
+import dev.cetera.raft.Status;
 import dev.cetera.raftpb.TransferManifest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -87,6 +89,11 @@ final class FakeRaftReceiver implements RaftReceiver {
     @Override
     public void snapshotDelivered(long member, boolean arrived) {
         delivered.add(Long.toHexString(member) + (arrived ? " arrived" : " failed"));
+    }
+
+    @Override
+    public Status status() {
+        return new Status(memberId(), 1, 0, Role.FOLLOWER, 0, 0, 0);
     }
 
     @Override
