@@ -44,6 +44,7 @@ public final class Joiner {
     /// See [JoinPlanner#listened]. In election timeouts.
     private static final int LISTEN_ELECTIONS = 2;
 
+    private static final String ASKED = "asked to join; ";
     private static final Log LOG = Log.of("autopilot");
 
     /// What a joiner gets from its owner.
@@ -301,11 +302,14 @@ public final class Joiner {
                                     throw new CompletionException(refuse(response.getReason()));
                                 }
                             }
+                            if (!loggedStatus.startsWith(ASKED)) {
+                                logStatus(ASKED + "waiting for the decision of the cluster");
+                            }
                             responses.stream()
                                     .filter(response -> !response.getRefused()
                                             && !response.getReason().isEmpty())
                                     .findFirst()
-                                    .ifPresent(response -> logStatus("asked to join; the cluster reports: "
+                                    .ifPresent(response -> logStatus(ASKED + "the cluster reports: "
                                             + response.getReason().replaceAll("\\p{Cntrl}", ".")));
                             return false;
                         },
