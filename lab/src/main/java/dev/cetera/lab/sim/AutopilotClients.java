@@ -2,6 +2,9 @@ package dev.cetera.lab.sim;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.node.Callback;
@@ -15,16 +18,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Writes to random members, and checks that no acknowledged write is lost: a linearizable read must find its key at
-/// the acknowledged revision. Overwrites of larger values fill a small quota with history. Confined to the simulation
-/// thread.
+/// the acknowledged revision. Overwrites of larger values fill a small quota with history. Also checks the cluster
+/// status. Confined to the simulation thread.
 final class AutopilotClients {
     private static final ByteString OVERWRITTEN = ByteString.copyFromUtf8("o");
     private static final ByteString LARGE = ByteString.copyFrom(new byte[3_000]);
 
     private record Write(ByteString key, long revision) {}
 
+    private final AutopilotWorld world;
+    private final AutopilotDeployment deployment;
     private final EventQueue eventQueue;
-    private final List<Host> hosts;
     private final Random random;
 
     private final List<Write> acknowledged = new ArrayList<>();
@@ -34,26 +38,33 @@ final class AutopilotClients {
 
     private int sequence;
 
-    AutopilotClients(EventQueue eventQueue, List<Host> hosts, Random random) {
-        this.eventQueue = eventQueue;
-        this.hosts = hosts;
-        this.random = random;
+    AutopilotClients(AutopilotWorld world, AutopilotDeployment deployment) {
+        this.world = world;
+        this.deployment = deployment;
+        this.eventQueue = world.eventQueue;
+        this.random = world.child();
     }
 
     int acknowledged() {
         return acknowledged.size();
     }
 
-    /// Returns whether a write has succeeded on every host since `moment`.
+    /// Forgets the writes that a recovery or a restore may lose. No member may be running.
+    void forgetAfter(long revision) {
+        acknowledged.removeIf(write -> write.revision > revision);
+    }
+
+    /// Returns whether a write has succeeded on every process since `moment`.
     boolean servedSince(long moment) {
-        return hosts.stream().allMatch(host -> writtenAt.getOrDefault(host, -1L) >= moment);
+        return deployment.processes().stream().allMatch(process -> writtenAt.getOrDefault(process.host, -1L) >= moment);
     }
 
     void begin() {
-        eventQueue.in(random.nextInt(150) * EventQueue.MILLISECOND, () -> {
-            var host = hosts.get(random.nextInt(hosts.size()));
-            if (host.isUp() && host.isPublished()) {
-                int kind = random.nextInt(5);
+        eventQueue.in(random.nextInt(world.hasQuota() ? 150 : 400) * EventQueue.MILLISECOND, () -> {
+            var process = world.any(deployment.processes());
+            var host = process.host;
+            if (process.serves()) {
+                int kind = random.nextInt(world.hasQuota() ? 10 : 6);
                 host.soon(host.life(), 0, () -> send(host, kind));
             }
             begin();
@@ -62,8 +73,9 @@ final class AutopilotClients {
 
     private void send(Host host, int kind) {
         switch (kind) {
-            case 0 -> readAny(host);
-            case 1, 2 -> write(host);
+            case 0 -> checkStatus(host);
+            case 1, 2 -> readAny(host);
+            case 3, 4, 5 -> write(host);
             default ->
                 host.desk()
                         .put(
@@ -72,6 +84,27 @@ final class AutopilotClients {
                                         .setValue(LARGE)
                                         .build(),
                                 Callback.ignoring());
+        }
+    }
+
+    private void checkStatus(Host host) {
+        long began = eventQueue.now();
+        host.desk().clusterStatus(ClusterStatusRequest.getDefaultInstance(), onSuccess(status -> {
+            eventQueue.in(0, () -> checkStatus(host, status, began));
+        }));
+    }
+
+    private void checkStatus(Host host, ClusterStatusResponse status, long began) {
+        ReferenceLog.check(
+                status.getHasQuorum() || status.getActivitiesCount() > 0,
+                () -> host + " has no quorum, and does not report what it waits for");
+        for (var member : status.getMembersList()) {
+            ReferenceLog.check(
+                    member.getHealth() != MemberStatus.Health.HEALTHY
+                            || world.processes.stream()
+                                    .filter(process -> process.host.memberId() == member.getID())
+                                    .allMatch(process -> process.hasServedSince(began)),
+                    () -> host + " reports " + member.getName() + " as healthy, which does not serve");
         }
     }
 
@@ -95,17 +128,17 @@ final class AutopilotClients {
         }
     }
 
-    /// Reads every acknowledged key on every host.
+    /// Reads every acknowledged key on every process.
     ///
     /// @return a test of whether all these reads have succeeded
     BooleanSupplier readAll() {
         var pending = new ArrayList<CompletableFuture<Void>>();
-        for (var host : hosts) {
+        for (var process : deployment.processes()) {
+            var host = process.host;
             for (var write : acknowledged) {
                 var verified = new CompletableFuture<Void>();
                 pending.add(verified);
-                host.soon(
-                        host.life(), random.nextInt(1_000) * EventQueue.MILLISECOND, () -> read(host, write, verified));
+                host.soon(host.life(), 0, () -> read(host, write, verified));
             }
         }
         return () -> pending.stream().allMatch(CompletableFuture::isDone);
@@ -123,8 +156,9 @@ final class AutopilotClients {
                         request,
                         onSuccess(response -> eventQueue.in(0, () -> {
                             ReferenceLog.check(
-                                    response.kvs().size() == 1
-                                            && response.kvs().getFirst().modRevision() == write.revision,
+                                    (response.kvs().size() == 1
+                                                    && response.kvs().getFirst().modRevision() == write.revision)
+                                            || deployment.invariants.isUndecidable(),
                                     () -> host + " has lost the acknowledged write of " + write.key.toStringUtf8());
                             verified.complete(null);
                         })));

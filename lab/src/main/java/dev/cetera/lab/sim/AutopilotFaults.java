@@ -30,45 +30,27 @@ final class AutopilotFaults {
     /// The offsets of the magic numbers of a backend's two meta pages.
     private static final List<Integer> META_MAGIC = List.of(16, 4096 + 16);
 
-    private final List<AutopilotProcess> processes;
-    private final int initialMembers;
-    private final AutopilotInvariants invariants;
+    private final AutopilotWorld world;
     private final Network network;
     private final EventQueue eventQueue;
     private final Random random;
-    private final Report.Counts counts;
 
-    /// Whether data may be destroyed even if that costs the quorum.
-    private final boolean reckless;
+    /// The longest time between two faults. With few faults, the operator's procedures get further.
+    private final int maxPauseMillis;
 
-    private boolean quorumMayBeLost;
     private boolean ended;
 
-    AutopilotFaults(
-            List<AutopilotProcess> processes,
-            int initialMembers,
-            AutopilotInvariants invariants,
-            Network network,
-            EventQueue eventQueue,
-            Random random,
-            Report.Counts counts) {
-        this.processes = processes;
-        this.initialMembers = initialMembers;
-        this.invariants = invariants;
-        this.network = network;
-        this.eventQueue = eventQueue;
-        this.random = random;
-        this.counts = counts;
-        this.reckless = random.nextInt(3) == 0;
-    }
-
-    /// Returns whether so much data was destroyed that the cluster need not recover.
-    boolean quorumMayBeLost() {
-        return quorumMayBeLost;
+    AutopilotFaults(AutopilotWorld world) {
+        this.world = world;
+        this.network = world.network;
+        this.eventQueue = world.eventQueue;
+        this.random = world.child();
+        this.maxPauseMillis = random.nextBoolean() ? 4_000 : 12_000;
+        world.onStep(this::stepTaken);
     }
 
     void begin() {
-        eventQueue.in(random.nextInt(4_000) * EventQueue.MILLISECOND, () -> {
+        eventQueue.in(random.nextInt(maxPauseMillis) * EventQueue.MILLISECOND, () -> {
             if (!ended) {
                 inject(any());
                 begin();
@@ -77,11 +59,12 @@ final class AutopilotFaults {
     }
 
     /// Sometimes injects a fault during or just after a step, into its host or another.
-    void stepTaken(AutopilotProcess process) {
-        if (random.nextInt(3) == 0) {
+    private void stepTaken(AutopilotProcess process) {
+        int rarity = maxPauseMillis / 1_000;
+        if (random.nextInt(rarity) == 0) {
             var victim = random.nextBoolean() ? process : any();
             eventQueue.in(random.nextInt(1 << random.nextInt(20)) * EventQueue.MICROSECOND, () -> inject(victim));
-        } else if (!ended && random.nextInt(4) == 0) {
+        } else if (!ended && random.nextInt(rarity) == 0) {
             process.host.failSoon(Fault.CRASH, random.nextInt(40));
         }
     }
@@ -89,27 +72,25 @@ final class AutopilotFaults {
     void end() {
         ended = true;
         network.heal();
-        processes.forEach(process -> process.host.heal());
+        world.processes.forEach(process -> process.host.heal());
     }
 
     private AutopilotProcess any() {
-        return processes.get(random.nextInt(processes.size()));
+        return world.any(
+                world.processes.stream().filter(process -> !process.isRetired()).toList());
     }
 
     private void inject(AutopilotProcess process) throws IOException {
         var host = process.host;
         var kind = random.nextInt(5) == 0 ? Kind.WIPE : KINDS[random.nextInt(KINDS.length)];
-        if (ended || !isAllowed(kind, host)) {
+        if (ended || !process.isEnabled() || !isAllowed(kind, process)) {
             return;
         }
-        counts.add("autopilot", kind.name(), 1);
+        world.record(process, kind.name());
         long duration = random.nextInt(6_000) * EventQueue.MILLISECOND;
         switch (kind) {
-            case WIPE -> {
-                invariants.emptied(host);
-                process.loseDisk();
-            }
-            case BIT_FLIP, BACKEND_HEADER, WAL_LOST -> damage(kind, host);
+            case WIPE -> process.loseDisk();
+            case BIT_FLIP, BACKEND_HEADER, WAL_LOST -> damage(kind, process);
             case KILL -> host.kill();
             case POWER_LOSS -> host.losePower();
             case DISK_ERROR -> host.failSoon(Fault.IO_ERROR, random.nextInt(30));
@@ -117,7 +98,7 @@ final class AutopilotFaults {
             case DISK_FULL -> host.fill(duration);
             case PAUSE -> host.pause(duration);
             case ISOLATE ->
-                processes.forEach(other -> {
+                world.processes.forEach(other -> {
                     cut(host, other.host, duration);
                     cut(other.host, host, duration);
                 });
@@ -125,6 +106,7 @@ final class AutopilotFaults {
             case LOSSY_NETWORK -> network.disturb(random.nextInt(100), random.nextInt(100), random.nextInt(100), 300);
             case HEAL_NETWORK -> network.heal();
         }
+        world.processes.forEach(AutopilotProcess::updateWitnesses);
     }
 
     private void cut(Host from, Host to, long nanos) {
@@ -132,28 +114,21 @@ final class AutopilotFaults {
         eventQueue.in(nanos, () -> network.reconnect(from, to));
     }
 
-    private boolean isAllowed(Kind kind, Host host) {
+    private static boolean isAllowed(Kind kind, AutopilotProcess process) {
         return switch (kind) {
-            // If all initial members are empty, they rightly bootstrap a new cluster.
-            case WIPE, WAL_LOST -> anotherInitialMemberHasData(host) && mayDestroy(host);
-            case BIT_FLIP, BACKEND_HEADER -> host.isUp() && mayDestroy(host);
-            default -> host.isRunning();
+            case WIPE, WAL_LOST -> !process.hasProtectedDisk() && process.deployment.mayLose(process);
+            // A single member that is damaged must keep its directory, too.
+            case BIT_FLIP, BACKEND_HEADER ->
+                process.host.isUp()
+                        && !process.hasProtectedDisk()
+                        && (process.deployment.mayLose(process) || process.deployment.accepts(false));
+            default -> process.host.isRunning();
         };
     }
 
-    private boolean anotherInitialMemberHasData(Host host) {
-        return processes.subList(0, initialMembers).stream()
-                .anyMatch(other -> other.host != host && invariants.hasData(other.host));
-    }
-
-    private boolean mayDestroy(Host host) {
-        boolean survives = invariants.quorumSurvives(host, processes.size());
-        quorumMayBeLost |= reckless && !survives;
-        return reckless || survives;
-    }
-
-    private void damage(Kind kind, Host host) throws IOException {
-        invariants.damaged(host);
+    private void damage(Kind kind, AutopilotProcess process) throws IOException {
+        var host = process.host;
+        process.deployment.invariants.damaged(process);
         if (kind == Kind.BIT_FLIP) {
             host.flipBit();
             return;
@@ -166,7 +141,7 @@ final class AutopilotFaults {
                 disk.flipBit(Host.BACKEND, offset, 0);
             }
         } else if (disk.exists(Host.LOG)) {
-            invariants.emptied(host);
+            process.deployment.invariants.emptied(process);
             for (var name : disk.list(Host.LOG)) {
                 disk.delete(Host.LOG.resolve(name));
             }

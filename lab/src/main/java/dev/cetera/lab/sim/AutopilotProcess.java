@@ -1,52 +1,258 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.cluster.Member;
+import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.JoinCredentials;
+import dev.cetera.node.StartException;
 import dev.cetera.node.join.Damage;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /// Runs a host as the launcher and a service manager run a member with `--autopilot`: each start examines the
 /// directory, and joins a cluster first if that is needed. Confined to the simulation thread.
 final class AutopilotProcess {
     private static final long ATTEMPT_PAUSE = 200 * EventQueue.MILLISECOND;
+    private static final long DIAL_PAUSE = 200 * EventQueue.MILLISECOND;
+
+    /// The time after which a process that has not joined must report why.
+    private static final long LONG_WAIT = 15 * EventQueue.SECOND;
+
+    /// A failing disk may cause this many replacements, but not within [#REPLACEMENT_PERIOD].
+    private static final int MANY_REPLACEMENTS = 5;
+
+    private static final long REPLACEMENT_PERIOD = 20 * EventQueue.SECOND;
+
+    private enum State {
+        /// It belongs to the deployment, and is not started.
+        DISABLED,
+        /// It is restarted whenever it ends.
+        ENABLED,
+        /// It no longer belongs to the deployment.
+        RETIRED
+    }
+
+    /// Why a process has ended.
+    enum Exit {
+        REMOVED,
+        /// Too many replacements on its disk did not last.
+        DISK,
+        /// It has `--force-new-cluster`, and therefore waits for its peers or does not repair its damage.
+        FORCE_FLAG,
+        OTHER
+    }
 
     final Host host;
-    private final List<Host> hosts;
-    private final Network network;
+    final AutopilotDeployment deployment;
+
+    private final AutopilotWorld world;
     private final Random random;
     private final NodeMetrics metrics;
+    private State state = State.DISABLED;
+
+    /// The flags of the next start, and of the last one.
+    private AutopilotFlags flags;
+
+    private AutopilotFlags startedWith;
 
     /// The damage at which the previous start has failed, or empty.
     private String foundDamage = "";
 
-    /// Creates a process that is not running.
-    ///
-    /// @param actions receives what its joiners do
-    AutopilotProcess(Host host, List<Host> hosts, Network network, Random random, Consumer<AutopilotAction> actions) {
-        this.host = host;
-        this.hosts = hosts;
-        this.network = network;
-        this.random = random;
+    /// Whether the launcher starts the member again without ending the process.
+    private boolean restartsAtOnce;
+
+    /// The reason for its last exit on this disk, unless it has served or asked to join since.
+    private Exit exit = Exit.OTHER;
+
+    private boolean serving;
+    private long servedUntil = -1;
+    private boolean failingDisk;
+    private boolean protectedDisk;
+    private boolean hasCertificate = true;
+
+    /// When it has set a directory aside since its disk began to fail.
+    private final List<Long> replacements = new ArrayList<>();
+
+    /// The members that have served and reached this process ever since it began to wait for a cluster.
+    private List<AutopilotProcess> witnesses = List.of();
+
+    /// The member list of its latest step as a leader.
+    private List<Member> members = List.of();
+
+    /// Creates a process that is disabled.
+    AutopilotProcess(AutopilotWorld world, AutopilotDeployment deployment, String hostName, AutopilotFlags flags) {
+        this.world = world;
+        this.deployment = deployment;
+        this.flags = flags;
+        this.startedWith = flags;
+        this.random = world.child();
         this.metrics = new NodeMetrics() {
             @Override
             public void autopilotActed(AutopilotAction action) {
-                actions.accept(action);
+                acted(action);
             }
         };
+        this.host = new Host(
+                hostName,
+                clientUrl -> world.config(startedWith, clientUrl),
+                new MemberClock(world.eventQueue, MemberClock.TRUE + random.nextInt(10_000) - 5_000),
+                new Environment(),
+                LogView.Listener.NONE,
+                UnaryOperator.identity(),
+                world.limits,
+                new BitFlips(),
+                world.eventQueue,
+                world.trace,
+                world.child());
     }
 
-    void start() throws Exception {
-        if (host.isRunning()) {
+    @Override
+    public String toString() {
+        return host.name;
+    }
+
+    // Observable state
+
+    AutopilotFlags flags() {
+        return flags;
+    }
+
+    boolean isEnabled() {
+        return state == State.ENABLED;
+    }
+
+    boolean isRetired() {
+        return state == State.RETIRED;
+    }
+
+    boolean serves() {
+        return serving;
+    }
+
+    boolean hasServedSince(long moment) {
+        return serving || servedUntil >= moment;
+    }
+
+    Exit exit() {
+        return exit;
+    }
+
+    boolean hasFailingDisk() {
+        return failingDisk;
+    }
+
+    boolean hasProtectedDisk() {
+        return protectedDisk;
+    }
+
+    /// Returns whether a member has this process's name or peer URL.
+    boolean matches(Member member) {
+        return member.name().equals(flags.name()) || member.peerUrls().contains(flags.peerUrl());
+    }
+
+    String describe() {
+        var joiner = host.joiner();
+        if (joiner != null) {
+            return host + " waits to join: " + joiner.report().getActivity();
+        }
+        if (!host.isUp()) {
+            return host + " is down: " + exit;
+        }
+        if (!host.desk().alarms().isEmpty()) {
+            return host + " has an alarm, and is " + host.desk().report().getActivity();
+        }
+        return host
+                + (serving ? " sees " : " does not serve, and sees ")
+                + host.engine().membership().members().stream()
+                        .map(member -> (member.learner() ? "learner " : "") + member.name() + member.peerUrls())
+                        .toList();
+    }
+
+    // The operator's commands
+
+    void enable() throws Exception {
+        state = State.ENABLED;
+        start();
+    }
+
+    void disable() {
+        state = State.DISABLED;
+        host.kill();
+    }
+
+    /// Ends the process for good, and discards its disk.
+    void retire() {
+        state = State.RETIRED;
+        loseDisk();
+    }
+
+    /// Sets the flags of the next start. A new peer URL reaches the host at once.
+    void configure(AutopilotFlags next) {
+        flags = next;
+        exit = exit == Exit.FORCE_FLAG ? Exit.OTHER : exit;
+        world.network.assign(next.peerUrl(), host);
+        world.trace.add(host.name, "gets the flags", next.name(), next.peerUrl(), next.contacts(), next.force());
+    }
+
+    void loseDisk() {
+        deployment.invariants.emptied(this);
+        world.trace.add(host.name, "loses its disk");
+        replaceDisk(new FakeDisk(random.nextLong()));
+    }
+
+    /// Stops the process and replaces its disk, and with it the damage that was found on it.
+    void replaceDisk(FakeDisk disk) {
+        foundDamage = "";
+        exit = Exit.OTHER;
+        failingDisk = false;
+        protectedDisk = false;
+        host.replaceDisk(disk);
+    }
+
+    /// Makes it a process that the client port would reject.
+    void removeCertificate() {
+        hasCertificate = false;
+    }
+
+    /// Keeps faults from destroying the directory, while a procedure depends on its member ID.
+    void protectDisk(boolean on) {
+        protectedDisk = on;
+    }
+
+    /// Makes the disk damage every copy of the data, until it is replaced.
+    void breakDisk() {
+        failingDisk = true;
+        replacements.clear();
+        if (host.isUp()) {
+            findDamageSoon();
+        }
+    }
+
+    private void findDamageSoon() {
+        host.soon(
+                host.life(),
+                random.nextInt(500) * EventQueue.MILLISECOND,
+                () -> host.engine().fail(StartException.damaged("checksum mismatch in " + Host.BACKEND)));
+    }
+
+    // The launcher
+
+    private void start() throws Exception {
+        if (host.isRunning() || state != State.ENABLED) {
             return;
         }
+        startedWith = flags;
         var environment = new Joiner.Environment(
                 host.disk(), new WalOptions(Host.WAL_SEGMENT_BYTES), host.clock, random, metrics);
         var damage = foundDamage;
@@ -59,56 +265,212 @@ final class AutopilotProcess {
             return;
         }
         if (joiner == null) {
-            var _ = host.start();
+            startMember();
         } else {
+            exit = Exit.OTHER;
             host.startJoining(joiner);
+            witnesses = deployment.processes();
             attempt(joiner);
+            checkReportsWait(joiner);
         }
     }
 
-    /// Returns whether a failure is damage, and if so passes it to the next start.
-    boolean repairs(Throwable failure) {
-        if (host.joiner() != null) {
-            // A member without peers cannot be replaced, and exits at each start.
-            return String.valueOf(failure.getMessage()).endsWith("no other member is known to replace it");
-        }
-        boolean damaged = Damage.causes(failure, host.config());
-        foundDamage = damaged ? String.valueOf(failure.getMessage()) : "";
-        return damaged;
+    /// [AutopilotClients] checks the same for running members.
+    private void checkReportsWait(Joiner joiner) {
+        world.eventQueue.in(
+                LONG_WAIT,
+                () -> ReferenceLog.check(
+                        host.joiner() != joiner
+                                || host.awakeSince() > world.now() - LONG_WAIT
+                                || !joiner.report().getActivity().isEmpty(),
+                        () -> host + " does not report what it waits for"));
     }
 
-    /// Replaces the disk, and with it the damage that was found on it.
-    void loseDisk() {
-        foundDamage = "";
-        host.loseDisk();
+    private void startMember() throws Exception {
+        if (host.start() && host.isUp()) {
+            dial(host.life());
+        }
     }
 
     private void attempt(Joiner joiner) {
         int life = host.life();
-        learnFromDialers(joiner);
+        updateWitnesses();
+        var credentials = new JoinCredentials(false, () -> hasCertificate ? "" : "no certificate");
         Executor blocking = task -> host.soon(life, random.nextInt(20_000) * EventQueue.MICROSECOND, task::run);
-        var _ = joiner.attempt(new SimPeerClient(host, network), blocking)
+        var _ = joiner.attempt(new SimPeerClient(host, world.network, credentials), blocking)
                 .whenComplete((ready, failed) -> host.soon(life, failed == null && !ready ? ATTEMPT_PAUSE : 0, () -> {
                     if (failed != null) {
                         host.stopped(CompletableFutures.cause(failed));
                     } else if (ready) {
                         host.joined();
-                        var _ = host.start();
+                        startMember();
                     } else {
                         attempt(joiner);
                     }
                 }));
     }
 
-    /// Running members dial the peer URLs of their member list, and name their own.
-    private void learnFromDialers(Joiner joiner) {
-        var url = Host.peerUrl(host.name);
-        for (var other : hosts) {
-            if (network.connects(host, other)
-                    && other.engine().membership().members().stream()
-                            .anyMatch(member -> member.peerUrls().contains(url))) {
-                joiner.learn(List.of(Host.peerUrl(other.name)));
+    /// Drops the witnesses that are cut off from this process or do not serve. Called after each fault, too.
+    void updateWitnesses() {
+        witnesses = witnesses.stream()
+                .filter(other -> other.serving && world.network.reaches(host, other.host) && !host.isPaused())
+                .toList();
+    }
+
+    /// Dials the other members as the transport does: a process that waits to join learns of the caller, and a member
+    /// rejects a caller that was removed.
+    private void dial(int life) {
+        var engine = host.engine();
+        var peers = new ArrayList<>(engine.membership().members());
+        peers.addAll(engine.link().knownRemotes());
+        for (var member : peers) {
+            var peer = world.network.at(member.peerUrls().getFirst());
+            if (peer == null || peer == host || !world.network.reaches(host, peer)) {
+                continue;
             }
+            var joiner = peer.joiner();
+            if (joiner != null) {
+                joiner.learn(List.of(startedWith.peerUrl()));
+            } else if (peer.clusterId() == host.clusterId()
+                    && peer.engine().membership().isRemoved(host.memberId())) {
+                engine.removed();
+            }
+        }
+        host.soon(life, DIAL_PAUSE, () -> dial(life));
+    }
+
+    private void acted(AutopilotAction action) {
+        world.record(this, action.name());
+        if (action == AutopilotAction.BOOTSTRAP) {
+            updateWitnesses();
+            deployment.invariants.bootstraps(this, witnesses);
+        } else if (action == AutopilotAction.JOIN) {
+            deployment.invariants.joins(this);
+            check(hasCertificate, " has joined without a credential");
+        }
+        if (action == AutopilotAction.JOIN && failingDisk) {
+            replacements.add(world.now());
+            int count = replacements.size();
+            boolean paced = count < MANY_REPLACEMENTS
+                    || world.now() - replacements.get(count - MANY_REPLACEMENTS) > REPLACEMENT_PERIOD;
+            check(paced, " is replaced again and again without a pause");
+        }
+        world.stepTaken(this);
+    }
+
+    /// Fails in an event of its own, because the joiner would take the error for its own failure.
+    private void check(boolean holds, String complaint) {
+        world.eventQueue.in(0, () -> ReferenceLog.check(holds, () -> host + complaint));
+    }
+
+    private final class Environment implements Host.Environment {
+        @Override
+        public RaftTransport link(Host host) {
+            return world.network.from(host);
+        }
+
+        @Override
+        public PeerClient peers(Host host) {
+            return new SimPeerClient(host, world.network);
+        }
+
+        @Override
+        public void stepped(Host host) {
+            deployment.invariants.inspect(AutopilotProcess.this);
+            if (host.leads() && !host.engine().membership().members().equals(members)) {
+                members = host.engine().membership().members();
+                world.stepTaken(AutopilotProcess.this);
+            }
+        }
+
+        @Override
+        public boolean isKnownToPeers(Host host) {
+            return false; // an empty disk is one of the faults
+        }
+
+        @Override
+        public void serves(Host host) {
+            serving = true;
+            exit = Exit.OTHER;
+            if (failingDisk) {
+                findDamageSoon();
+            }
+        }
+
+        @Override
+        public void stopped(Host host) {
+            servedUntil = serving ? world.now() : servedUntil;
+            serving = false;
+            world.processes.forEach(AutopilotProcess::updateWitnesses);
+            if (host.isGone()) {
+                deployment.invariants.removed(AutopilotProcess.this);
+                exit = Exit.REMOVED;
+                // The service manager starts it again, with the same directory.
+                world.eventQueue.in(0, () -> {
+                    if (host.isGone()) {
+                        host.replaceDisk(host.disk().kill());
+                    }
+                });
+            } else {
+                world.within(restartsAtOnce ? 10 : 3_000, AutopilotProcess.this::start);
+                restartsAtOnce = false;
+            }
+        }
+
+        @Override
+        public void lost(Host host) {
+            throw broken(host + " does not repair its damage");
+        }
+
+        @Override
+        public boolean repairs(Host host, Throwable failure) {
+            if (Thread.interrupted()) {
+                // It waits for its peers because of a repeated --force-new-cluster. The next start continues that.
+                exit = Exit.FORCE_FLAG;
+                return true;
+            }
+            if (String.valueOf(failure.getMessage()).contains("times in a row")) {
+                world.record(AutopilotProcess.this, "exit because of the disk");
+                exit = Exit.DISK;
+                return true;
+            }
+            if (host.joiner() != null) {
+                // A member without peers cannot be replaced, and exits at each start.
+                return failure instanceof StartException;
+            }
+            if (!Damage.causes(failure, host.config())) {
+                return false;
+            }
+            restartsAtOnce = !startedWith.force();
+            if (startedWith.force()) {
+                exit = Exit.FORCE_FLAG;
+            } else if (host.isUp()) {
+                recordDamage(failure);
+            } else {
+                foundDamage = String.valueOf(failure.getMessage());
+            }
+            return true;
+        }
+
+        private void recordDamage(Throwable failure) {
+            deployment.invariants.damaged(AutopilotProcess.this);
+            try {
+                Damage.record(
+                        host.disk(),
+                        host.config(),
+                        String.valueOf(failure.getMessage()),
+                        host.engine().membership().members());
+            } catch (IOException | SimulatedCrash failed) {
+                world.trace.add(host.name, "cannot record its damage:", String.valueOf(failed.getMessage()));
+            }
+        }
+
+        @Override
+        public void indexEvent(String event) {}
+
+        @Override
+        public AssertionError broken(String complaint) {
+            return ReferenceLog.broken(complaint);
         }
     }
 }

@@ -651,7 +651,7 @@ final class Host implements SimChannel.Target {
         boolean expected = isInjected(why) || (why instanceof StartException && joins) || disk.operations() >= faultAt;
         if (corruptIndexFile != null && IndexFaults.reports(why, corruptIndexFile)) {
             environment.indexEvent("stop at a flipped bit");
-        } else if (!expected && !environment.repairs(this, why)) {
+        } else if (!environment.repairs(this, why) && !expected) {
             var broken = environment.broken(name + " stops, and its disk is well: " + why);
             broken.initCause(why);
             throw broken;

@@ -21,6 +21,7 @@ final class Seeds {
             @Nullable String stuck) {}
 
     private final LongToIntFunction members;
+    private final boolean onlyAutopilot;
     private final SimProgress progress;
     private final AtomicLong next = new AtomicLong();
     private final SeedWatchdog seedWatchdog = new SeedWatchdog();
@@ -33,8 +34,10 @@ final class Seeds {
     /// Creates a runner.
     ///
     /// @param members maps a seed to its cluster size
-    Seeds(LongToIntFunction members, SimProgress progress) {
+    /// @param onlyAutopilot whether to skip all simulations but [AutopilotSimulation]
+    Seeds(LongToIntFunction members, boolean onlyAutopilot, SimProgress progress) {
         this.members = members;
+        this.onlyAutopilot = onlyAutopilot;
         this.progress = progress;
     }
 
@@ -80,6 +83,10 @@ final class Seeds {
     private void run(long seed, int size) {
         seedWatchdog.begin(seed, size);
         try {
+            if (onlyAutopilot) {
+                done(seed, AutopilotSimulation.run(seed, size));
+                return;
+            }
             if (size == 1) {
                 // Single-member seeds also run the two storage simulations, which are fast.
                 var _ = Simulation.run(seed);

@@ -38,6 +38,9 @@ public final class SimCommand implements Callable<Integer> {
     @Option(names = "--members", description = "Initial number of members (default: 1, 3 and 5 in turn).")
     private @Nullable Integer members;
 
+    @Option(names = "--autopilot", description = "Run only the simulation of autopilot.")
+    private boolean onlyAutopilot;
+
     @Option(names = "--evidence", description = "Directory for failure artifacts (default: ${DEFAULT-VALUE}).")
     private Path evidence = Path.of("sim-evidence");
 
@@ -66,7 +69,7 @@ public final class SimCommand implements Callable<Integer> {
         boolean counted = count < ALL_SEEDS;
         System.out.println("seeds " + first + (counted ? " to " + (first + count - 1) : " and on"));
         var progress = SimProgress.start(counted ? "of " + count + " seeds" : "seeds", isTerminal());
-        var result = new Seeds(this::membersOf, progress)
+        var result = new Seeds(this::membersOf, onlyAutopilot, progress)
                 .run(first, count, minutes == null ? Double.POSITIVE_INFINITY : minutes * 60);
         progress.stop();
         System.out.print(result.sum().table());

@@ -27,8 +27,14 @@ final class SimPeerClient implements PeerClient {
     private final Host sender;
     private final int life;
     private final Network network;
+    private final JoinCredentials credentials;
 
     SimPeerClient(Host sender, Network network) {
+        this(sender, network, JoinCredentials.NOT_NEEDED);
+    }
+
+    SimPeerClient(Host sender, Network network, JoinCredentials credentials) {
+        this.credentials = credentials;
         this.sender = sender;
         this.life = sender.life();
         this.network = network;
@@ -216,8 +222,6 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
         return send(
-                peerUrl,
-                (peer, response) ->
-                        peer.desk().join(request, JoinCredentials.NOT_NEEDED, to(response, response::complete)));
+                peerUrl, (peer, response) -> peer.desk().join(request, credentials, to(response, response::complete)));
     }
 }

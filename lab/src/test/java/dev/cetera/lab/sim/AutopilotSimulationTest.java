@@ -3,13 +3,12 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.OwnPool;
-import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 class AutopilotSimulationTest {
-    private static final int SEEDS = 30;
+    private static final int SEEDS = 45;
 
     @BeforeAll
     static void silence() {
@@ -23,9 +22,17 @@ class AutopilotSimulationTest {
                 .mapToObj(seed -> AutopilotSimulation.run(seed, 1 + 2 * (int) (seed % 3)))
                 .reduce(Report.NOTHING, Report::plus));
 
-        for (var event : List.of("WIPE", "BIT_FLIP", "WAL_LOST", "SET_ASIDE", "JOIN", "recovered", "quorum at risk")) {
+        var events = """
+                WIPE BIT_FLIP WAL_LOST SET_ASIDE JOIN MEMBER_ADD MEMBER_REPLACE MEMBER_UPDATE MEMBER_PROMOTE MOVE_EMPTY
+                VOLUME_RETURNS FAILING_DISK FORCE_LEFT_ON RESTORE_ALL RESTORE_ONE RESTORE_STRAY ADDRESS_REUSED
+                NO_CREDENTIAL
+                """;
+        for (var event : events.strip().split("\\s+", -1)) {
             assertThat(sum.of("autopilot", event)).as(event).isPositive();
         }
+        assertThat(sum.of("autopilot", "recovered"))
+                .as("runs that recover without --force-new-cluster")
+                .isGreaterThan(SEEDS / 2);
         assertThat(sum.of("autopilot", "writes")).isGreaterThan(30L * SEEDS);
     }
 

@@ -1,0 +1,318 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.version.Feature;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Changes a deployment by hand while autopilot and the faults go on. It follows one random procedure at a time, which
+/// begins at a random time or at a step of autopilot. Confined to the simulation thread.
+final class AutopilotOperator {
+    private enum Step {
+        MEMBER_ADD,
+        MEMBER_REMOVE,
+        MEMBER_REPLACE,
+        MEMBER_UPDATE,
+        MEMBER_PROMOTE,
+        MOVE_EMPTY,
+        NO_CREDENTIAL,
+        SCALE_TO_ONE,
+        VOLUME_MISSING,
+        FAILING_DISK,
+        FORCE_NEW_CLUSTER,
+        RESTORE_ALL,
+        RESTORE_ONE,
+        RESTORE_STRAY
+    }
+
+    private static final int MAX_PROCESSES = 6;
+
+    private final AutopilotWorld world;
+    private final AutopilotDeployment deployment;
+    private final AutopilotInvariants invariants;
+    private final AutopilotProcedure procedure;
+    private final AutopilotCommands commands;
+    private final AutopilotRemedies remedies;
+    private final AutopilotRecovery recovery;
+    private final AutopilotNeighbour neighbour;
+
+    /// The steps of this run. With few of them, each occurs repeatedly and in combination with the others.
+    private final List<Step> steps;
+
+    private boolean ended;
+
+    AutopilotOperator(AutopilotWorld world, AutopilotDeployment deployment) {
+        this.world = world;
+        this.deployment = deployment;
+        this.invariants = deployment.invariants;
+        this.procedure = new AutopilotProcedure(world);
+        this.commands = new AutopilotCommands(world, deployment);
+        this.remedies = new AutopilotRemedies(world, deployment);
+        this.recovery = new AutopilotRecovery(world, deployment, procedure);
+        this.neighbour = new AutopilotNeighbour(world, deployment);
+        this.steps = Arrays.stream(Step.values()).filter(_ -> world.oneIn(3)).toList();
+        world.onStep(_ -> {
+            if (world.oneIn(4)) {
+                world.within(1 << world.random.nextInt(9), this::act);
+            }
+        });
+    }
+
+    void begin() {
+        world.within(4_000, () -> {
+            act();
+            begin();
+        });
+    }
+
+    /// Begins no further procedure.
+    void end() {
+        ended = true;
+    }
+
+    boolean isBusy() {
+        return procedure.isInProgress();
+    }
+
+    void applyRemedies() {
+        remedies.apply(!isBusy());
+    }
+
+    /// Recovers from a loss of the quorum, and returns false if no member has usable data.
+    boolean recover() throws Exception {
+        var survivors = recovery.survivors();
+        if (!survivors.isEmpty()) {
+            recovery.forceNewCluster(world.any(survivors));
+        }
+        return !survivors.isEmpty();
+    }
+
+    private void act() throws Exception {
+        if (ended || steps.isEmpty() || isBusy() || !invariants.hasCluster()) {
+            return;
+        }
+        var step = world.any(steps);
+        var joining = deployment.where(process -> process.isEnabled() && !process.serves());
+        var process = world.any(joining.isEmpty() || world.oneIn(2) ? deployment.processes() : joining);
+        if (process.isEnabled() && isPossible(step, process)) {
+            world.record(process, step.name());
+            take(step, process);
+        }
+    }
+
+    private boolean isPossible(Step step, AutopilotProcess process) {
+        int size = deployment.processes().size();
+        boolean survives = recovery.survivors().contains(process);
+        return switch (step) {
+            case MEMBER_ADD -> size < MAX_PROCESSES && mayAdd(size + 1);
+            case MEMBER_REMOVE, MEMBER_REPLACE -> survives && process.serves() && mayRemove(process);
+            case MEMBER_UPDATE -> survives && process.serves() && deployment.accepts(size != 2);
+            case MEMBER_PROMOTE -> deployment.members().stream().anyMatch(Member::learner);
+            case MOVE_EMPTY, VOLUME_MISSING, FAILING_DISK -> deployment.mayLose(process);
+            case NO_CREDENTIAL -> world.processes.size() < 2 * MAX_PROCESSES && world.oneIn(3);
+            case SCALE_TO_ONE -> size > 1 && survives && deployment.isComplete();
+            case FORCE_NEW_CLUSTER, RESTORE_ALL, RESTORE_ONE ->
+                survives && deployment.processes().stream().allMatch(AutopilotProcess::isEnabled);
+            case RESTORE_STRAY -> !recovery.survivors().isEmpty() && deployment.mayLose(process);
+        };
+    }
+
+    private void take(Step step, AutopilotProcess process) throws Exception {
+        switch (step) {
+            case MEMBER_ADD -> add(deployment.addJoiner(world.newAddress()));
+            case MEMBER_REMOVE -> remove(process, () -> retire(process));
+            case MEMBER_REPLACE -> remove(process, () -> startAnew(List.of(process)));
+            case MEMBER_UPDATE -> update(process);
+            case MEMBER_PROMOTE ->
+                deployment.members().stream()
+                        .filter(Member::learner)
+                        .forEach(learner -> commands.promote(learner.id()));
+            case MOVE_EMPTY -> moveEmpty(process);
+            case NO_CREDENTIAL -> startWithoutCredential(deployment.addJoiner(world.newAddress()));
+            case SCALE_TO_ONE -> scaleDown(process, List.of());
+            case VOLUME_MISSING -> unmount(process);
+            case FAILING_DISK -> breakDisk(process);
+            case FORCE_NEW_CLUSTER -> recovery.forceNewCluster(process);
+            case RESTORE_ALL -> recovery.restore(process, deployment.processes());
+            case RESTORE_ONE -> recovery.restore(process, List.of(world.any(deployment.processes())));
+            case RESTORE_STRAY -> recovery.restoreStray(world.any(recovery.survivors()), process);
+        }
+    }
+
+    // Adding
+
+    private boolean mayAdd(int size) {
+        return deployment.accepts(invariants.quorumSurvives(null, size == 2 ? 1 : size));
+    }
+
+    /// Runs `member add`, and starts the process with the settings that it prints.
+    private void add(AutopilotProcess process) throws Exception {
+        procedure.repeat(
+                () -> commands.add(process.flags().peerUrl(), Feature.LEARNERS.in(world.release) && world.oneIn(2)),
+                () -> unstarted(process).isPresent(),
+                () -> {
+                    remedies.addedByHand(unstarted(process).orElseThrow().id());
+                    var printed = new TreeMap<String, String>();
+                    deployment.members().stream()
+                            .filter(Member::started)
+                            .forEach(member ->
+                                    printed.put(member.name(), member.peerUrls().getFirst()));
+                    printed.put(process.flags().name(), process.flags().peerUrl());
+                    process.configure(process.flags().asAdded(printed));
+                    procedure.after(2_000, process::enable);
+                });
+    }
+
+    private Optional<Member> unstarted(AutopilotProcess process) {
+        return deployment.members().stream()
+                .filter(member -> !member.started() && process.matches(member))
+                .findFirst();
+    }
+
+    private void startWithoutCredential(AutopilotProcess process) throws Exception {
+        process.removeCertificate();
+        process.enable();
+        procedure.after(4_000, process::retire);
+    }
+
+    // Removing
+
+    private boolean mayRemove(AutopilotProcess process) {
+        if (deployment.processes().size() == 2 && deployment.isComplete()) {
+            // As in etcd, the removed member may exit before the other one knows that the removal is committed.
+            deployment.riskQuorum();
+            return deployment.processes().stream().allMatch(invariants::isIntact);
+        }
+        return deployment.mayLose(process);
+    }
+
+    /// Runs `member remove`. The process may be restarted with its directory for a while, and must then stay out.
+    private void remove(AutopilotProcess process, EventQueue.Action next) throws Exception {
+        long id = process.host.memberId();
+        invariants.expectRemoval(process);
+        process.protectDisk(true);
+        procedure.repeat(
+                () -> commands.remove(id),
+                () -> deployment
+                        .leader()
+                        .filter(leader -> leader.engine().membership().isRemoved(id))
+                        .isPresent(),
+                () -> procedure.after(4_000, () -> {
+                    ReferenceLog.check(
+                            process.host.memberId() == id,
+                            () -> process + " has joined again after the operator removed it");
+                    process.disable();
+                    process.loseDisk();
+                    next.happen();
+                }));
+    }
+
+    private void retire(AutopilotProcess process) {
+        process.retire();
+        release(process.flags().peerUrl());
+    }
+
+    /// Starts removed processes with empty directories, as they are or after `member add`.
+    private void startAnew(List<AutopilotProcess> removed) throws Exception {
+        if (removed.size() == 1
+                && world.oneIn(2)
+                && mayAdd(deployment.processes().size())) {
+            add(removed.getFirst());
+        } else if (!removed.isEmpty()) {
+            procedure.after(1_000, () -> {
+                removed.getFirst().enable();
+                startAnew(removed.subList(1, removed.size()));
+            });
+        }
+    }
+
+    /// Removes all members but one, and then starts them anew.
+    private void scaleDown(AutopilotProcess last, List<AutopilotProcess> removed) throws Exception {
+        var others = deployment.where(process -> process != last);
+        var next = others.isEmpty() ? null : world.any(others);
+        if (next != null && next.serves() && invariants.isIntact(next) && mayRemove(next)) {
+            var all = new ArrayList<>(removed);
+            all.add(next);
+            remove(next, () -> {
+                next.retire();
+                scaleDown(last, all);
+            });
+        } else {
+            if (others.isEmpty()) {
+                world.record(last, "SCALED_TO_ONE");
+            }
+            removed.forEach(AutopilotProcess::disable);
+            startAnew(removed);
+        }
+    }
+
+    // Addresses
+
+    /// Runs `member update`, and restarts the process at its new address.
+    private void update(AutopilotProcess process) throws Exception {
+        var before = process.flags().peerUrl();
+        var url = world.newAddress();
+        world.network.assign(url, process.host);
+        process.protectDisk(true);
+        procedure.repeat(
+                () -> commands.update(process.host.memberId(), url),
+                () -> deployment.members().stream()
+                        .anyMatch(member -> member.peerUrls().contains(url)),
+                () -> {
+                    process.protectDisk(false);
+                    deployment.move(process, url);
+                    process.host.kill();
+                    release(before);
+                });
+    }
+
+    /// Ends a process, which comes back empty and at another address, as a pod does.
+    private void moveEmpty(AutopilotProcess process) {
+        var before = process.flags().peerUrl();
+        process.disable();
+        process.loseDisk();
+        deployment.move(process, world.newAddress());
+        release(before);
+        procedure.after(world.oneIn(2) ? 1_000 : 10_000, process::enable);
+    }
+
+    private void release(String url) {
+        world.network.release(url);
+        if (world.oneIn(2)) {
+            neighbour.take(url);
+        }
+    }
+
+    // Disks
+
+    /// Starts a process without its volume, and later with it.
+    private void unmount(AutopilotProcess process) {
+        var directory = invariants.unmounted(process);
+        process.host.kill();
+        var volume = process.host.disk();
+        process.replaceDisk(new FakeDisk(world.random.nextLong()));
+        procedure.after(
+                12_000,
+                () -> procedure.await(() -> deployment.mayLose(process), () -> {
+                    world.record(process, "VOLUME_RETURNS");
+                    invariants.mounted(process, directory);
+                    process.replaceDisk(volume);
+                }));
+    }
+
+    private void breakDisk(AutopilotProcess process) {
+        process.breakDisk();
+        long until = world.now() + (world.oneIn(4) ? 80 : 15) * EventQueue.SECOND;
+        procedure.after(
+                1,
+                () -> procedure.await(() -> world.now() > until || !process.hasFailingDisk(), () -> {
+                    if (process.hasFailingDisk()) {
+                        process.loseDisk();
+                    }
+                }));
+    }
+}

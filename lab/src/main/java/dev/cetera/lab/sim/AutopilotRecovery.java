@@ -1,0 +1,142 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.ctl.snapshot.Restore;
+import dev.cetera.disk.FakeDisk;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/// The operator's procedures that start a cluster anew from one member's data: `--force-new-cluster` and `snapshot
+/// restore`. The flags of all other members stay as they are. Confined to the simulation thread.
+final class AutopilotRecovery {
+    private final AutopilotWorld world;
+    private final AutopilotDeployment deployment;
+    private final AutopilotInvariants invariants;
+    private final AutopilotProcedure procedure;
+    private int restores;
+
+    AutopilotRecovery(AutopilotWorld world, AutopilotDeployment deployment, AutopilotProcedure procedure) {
+        this.world = world;
+        this.deployment = deployment;
+        this.invariants = deployment.invariants;
+        this.procedure = procedure;
+    }
+
+    /// Returns the processes that have the data of a member which has caught up once.
+    List<AutopilotProcess> survivors() {
+        return deployment.where(process -> invariants.isIntact(process)
+                && invariants.durableRevision(process) > 0
+                && invariants.membersKnownTo(process).stream()
+                        .anyMatch(member -> member.id() == process.host.memberId()
+                                && !member.clientUrls().isEmpty()));
+    }
+
+    /// Stops all processes, starts one with the flag, and then the others. These have lost their disks, except that one
+    /// may come back with its directory.
+    void forceNewCluster(AutopilotProcess survivor) throws Exception {
+        var members = invariants.membersKnownTo(survivor);
+        var returning = survivors().stream()
+                .filter(other -> other != survivor
+                        && !other.flags().force()
+                        && members.stream().anyMatch(member -> member.id() == other.host.memberId())
+                        && invariants.membersKnownTo(other).stream()
+                                        .filter(member -> !member.learner())
+                                        .count()
+                                > 2
+                        && world.oneIn(4))
+                .findFirst();
+        stopAll(survivor);
+        for (var process : deployment.where(process -> process != survivor)) {
+            if (returning.isPresent() && returning.get() == process) {
+                invariants.expectRemoval(process);
+            } else {
+                process.loseDisk();
+            }
+        }
+        // A flag that the last start had too would first wait for the other members.
+        if (survivor.host.disk().exists(Host.DATA.resolve("member/forced-new-cluster"))) {
+            survivor.host.disk().delete(Host.DATA.resolve("member/forced-new-cluster"));
+            survivor.host.disk().syncDirectory(Host.DATA.resolve("member"));
+        }
+        survivor.configure(survivor.flags().withForce(true));
+        survivor.enable();
+        procedure.await(survivor::serves, () -> {
+            if (world.oneIn(2)) {
+                world.record(survivor, "FORCE_LEFT_ON");
+            } else {
+                survivor.configure(survivor.flags().withForce(false));
+            }
+            enableAll();
+        });
+    }
+
+    /// Restores a backup of `source` on some processes. The others lose their disks.
+    void restore(AutopilotProcess source, List<AutopilotProcess> targets) throws Exception {
+        var backup = source.host.disk().bytes(Host.BACKEND);
+        long revision = invariants.durableRevision(source);
+        stopAll(source);
+        deployment.processes().forEach(AutopilotProcess::loseDisk);
+        var cluster = newCluster(targets);
+        for (var target : targets) {
+            target.configure(target.flags().withForce(false));
+            restore(target, backup, cluster, revision, false);
+            target.enable();
+        }
+        procedure.await(() -> targets.stream().anyMatch(AutopilotProcess::serves), this::enableAll);
+    }
+
+    /// Restores one member while the others keep running, which is a mistake: it has no quorum in its new cluster.
+    void restoreStray(AutopilotProcess source, AutopilotProcess target) throws Exception {
+        var backup = source.host.disk().bytes(Host.BACKEND);
+        target.configure(target.flags().withForce(false));
+        restore(target, backup, newCluster(deployment.processes()), 0, true);
+        procedure.after(15_000, () -> {
+            target.loseDisk();
+        });
+    }
+
+    private void stopAll(AutopilotProcess source) {
+        procedure.abandon();
+        deployment.processes().forEach(AutopilotProcess::disable);
+        deployment.clients.forgetAfter(invariants.durableRevision(source));
+        deployment.quorumRestored();
+    }
+
+    private void enableAll() {
+        var waiting = new ArrayList<>(deployment.where(process -> !process.isEnabled()));
+        if (!waiting.isEmpty()) {
+            var next = world.any(waiting);
+            procedure.after(1_000, () -> {
+                next.enable();
+                enableAll();
+            });
+        }
+    }
+
+    private InitialCluster.Resolved newCluster(List<AutopilotProcess> members) throws BadClusterException {
+        var urls = new TreeMap<String, String>();
+        members.forEach(member -> urls.put(member.flags().name(), member.flags().peerUrl()));
+        // The token determines the IDs, so only one restore may use that of the flags.
+        boolean usual = restores++ == 0 && world.oneIn(2);
+        return InitialCluster.parse(AutopilotFlags.format(urls))
+                .found(usual ? members.getFirst().flags().token() : "restore-" + restores);
+    }
+
+    private void restore(
+            AutopilotProcess target, byte[] backup, InitialCluster.Resolved cluster, long revision, boolean stray)
+            throws IOException {
+        long id = cluster.members().stream()
+                .filter(target::matches)
+                .findFirst()
+                .orElseThrow()
+                .id();
+        var disk = new FakeDisk(world.random.nextLong());
+        disk.put(Host.BACKEND, backup);
+        new Restore(disk, Host.SNAPSHOTS, Host.LOG, cluster, id, 0).run();
+        target.replaceDisk(disk);
+        invariants.restored(target, cluster, id, revision, stray);
+    }
+}
