@@ -28,6 +28,8 @@ listen-client-urls: http://localhost:2379
 # Number of snapshot files and WAL files to keep; 0 keeps all.
 max-snapshots: 5
 max-wals: 5
+# Disk space beyond max-wals for members that catch up; 0 selects the default (Cetera only).
+catch-up-wal-bytes: 0
 # Comma-separated origins allowed by CORS; * allows any. Unless set, it is * from release 3.4.
 # cors: ""
 # Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).

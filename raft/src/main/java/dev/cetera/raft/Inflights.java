@@ -20,6 +20,10 @@ final class Inflights {
         return count == limit;
     }
 
+    int count() {
+        return count;
+    }
+
     void add(long lastIndex) {
         if (isFull()) {
             throw new IllegalStateException("more than " + limit + " appends in flight");

@@ -1,5 +1,6 @@
 package dev.cetera.raft;
 
+import java.util.List;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,10 @@ final class Leader implements RoleState {
     /// etcd's threshold for promoting a learner.
     private static final double CAUGHT_UP_RATIO = 0.9;
 
+    /// The maximum number of appends in flight while a peer is sent evicted entries. Unlike other appends, these
+    /// share no memory with the log, and the peer's disk sets their pace.
+    static final int MAX_FETCHED_INFLIGHT = 4;
+
     private final RaftConfig config;
     private final long term;
     private final Log log;
@@ -21,6 +26,9 @@ final class Leader implements RoleState {
     /// The index of the first entry of this term. Only entries from this index on are committed by counting
     /// replicas (§5.4.2). Earlier entries are committed indirectly.
     private final long termStart;
+
+    /// Whether a peer needs entries before the first one, which the disk may still hold.
+    private boolean needsOlder;
 
     private Membership members;
     private Progress[] peers = {};
@@ -196,13 +204,18 @@ final class Leader implements RoleState {
         }
         progress.match = reply.index();
         switch (progress.mode) {
-            case Replication.Probe _ -> progress.mode = stream(progress.match + 1);
+            case Replication.Probe probe -> {
+                // A response from before a snapshot must not lead to another one.
+                if (canAppendFrom(progress.match + 1) || !canAppendFrom(probe.next)) {
+                    progress.mode = stream(progress.match + 1);
+                }
+            }
             case Replication.Stream stream -> {
                 stream.inFlight.freeTo(progress.match);
                 stream.next = Math.max(stream.next, progress.match + 1);
             }
             case Replication.Snapshot _ -> {
-                if (progress.match >= log.base()) {
+                if (canAppendFrom(progress.match + 1)) {
                     progress.mode = stream(progress.match + 1);
                 }
             }
@@ -294,19 +307,19 @@ final class Leader implements RoleState {
     void snapshotSent(long id) {
         var progress = peer(id);
         if (progress != null && progress.mode instanceof Replication.Snapshot(long index)) {
-            probeAfterSnapshot(progress, Math.max(progress.match, index) + 1);
+            pauseAndProbe(progress, Math.max(progress.match, index) + 1);
         }
     }
 
     void snapshotFailed(long id) {
         var progress = peer(id);
         if (progress != null && progress.mode instanceof Replication.Snapshot) {
-            probeAfterSnapshot(progress, progress.match + 1);
+            pauseAndProbe(progress, progress.match + 1);
         }
     }
 
     /// Switches to probing, paused until the peer responds. The peer needs time to install the snapshot or to recover.
-    private static void probeAfterSnapshot(Progress progress, long next) {
+    private static void pauseAndProbe(Progress progress, long next) {
         var probe = new Replication.Probe(next);
         probe.awaitingReply = true;
         progress.mode = probe;
@@ -482,41 +495,100 @@ final class Leader implements RoleState {
         return switch (progress.mode) {
             case Replication.Probe probe ->
                 !probe.awaitingReply && (progress.match < log.lastIndex() || commitAdvanced);
+            case Replication.Stream stream
+            when stream.next <= log.evicted() && canAppendFrom(stream.next) ->
+                progress.fetch == null && (hasFetchCapacity(stream) || stream.forceAppend);
             case Replication.Stream stream ->
                 !stream.inFlight.isFull() && (stream.next <= log.lastIndex() || commitAdvanced || stream.forceAppend);
             case Replication.Snapshot _ -> false;
         };
     }
 
+    /// Returns whether a peer that lacks the entries from `next` on gets them, and not a snapshot. A peer without
+    /// any entry gets a snapshot rather than the entire history from disk.
+    private boolean canAppendFrom(long next) {
+        boolean prefersSnapshot = next == 1 && log.evicted() > 0 && log.applied() >= log.evicted();
+        return next > log.base() && !prefersSnapshot;
+    }
+
+    private static boolean hasFetchCapacity(Replication.Stream stream) {
+        return !stream.inFlight.isFull() && stream.inFlight.count() < MAX_FETCHED_INFLIGHT;
+    }
+
     private void sendAppendOrSnapshot(Progress progress) {
         switch (progress.mode) {
             case Replication.Probe probe -> {
-                if (probe.next > log.base()) {
+                if (canAppendFrom(probe.next)) {
                     sendAppend(progress, probe.next);
                     probe.awaitingReply = true;
                 } else {
-                    sendSnapshot(progress);
+                    sendSnapshot(progress, probe.next);
                 }
             }
             case Replication.Stream stream -> {
-                if (stream.next > log.base()) {
-                    long last = sendAppend(progress, stream.next);
-                    stream.forceAppend = false;
-                    if (last >= stream.next) {
-                        stream.inFlight.add(last);
-                        stream.next = last + 1;
-                    }
+                if (!canAppendFrom(stream.next)) {
+                    sendSnapshot(progress, stream.next);
+                } else if (stream.next <= log.evicted() && hasFetchCapacity(stream)) {
+                    progress.fetch = new Fetch(progress.id, stream.next, log.evicted(), config.maxMessageBytes());
+                    outbox.addFetch(progress.fetch);
                 } else {
-                    sendSnapshot(progress);
+                    advance(stream, sendAppend(progress, stream.next));
                 }
             }
             case Replication.Snapshot _ -> throw new IllegalStateException("an append during a snapshot");
         }
     }
 
-    /// Sends an append that starts at `next`. Returns the index of its last entry, or `next - 1` if it is empty.
+    /// Records that the entries up to `last` were sent.
+    private static void advance(Replication.Stream stream, long last) {
+        stream.forceAppend = false;
+        if (last >= stream.next) {
+            stream.inFlight.add(last);
+            stream.next = last + 1;
+        }
+    }
+
+    /// Returns whether the result of a fetch is still of use. If not, the peer's next fetch may start.
+    boolean completeFetch(Fetch fetch) {
+        var progress = peer(fetch.peer());
+        if (progress == null || !fetch.equals(progress.fetch)) {
+            return false;
+        }
+        progress.fetch = null;
+        return progress.mode instanceof Replication.Stream stream
+                && stream.next == fetch.from()
+                && stream.next > log.base()
+                && !stream.inFlight.isFull();
+    }
+
+    /// Sends the result of a fetch that [#completeFetch] has accepted.
+    void sendFetched(long id, List<Entry> entries) {
+        var progress = peer(id);
+        if (progress != null && progress.mode instanceof Replication.Stream stream) {
+            advance(stream, sendAppend(progress, stream.next, entries));
+        }
+    }
+
+    /// Pauses a peer until its next heartbeat response, so that a failing fetch is not repeated at once.
+    void pause(long id, long next) {
+        var progress = peer(id);
+        if (progress != null) {
+            pauseAndProbe(progress, next);
+        }
+    }
+
+    boolean needsOlder() {
+        return needsOlder;
+    }
+
+    /// Sends an append that starts at `next`. It is empty if that entry is evicted: the response shows where the
+    /// peer's log ends, without a disk read. Returns the index of its last entry, or `next - 1` if it is empty.
     private long sendAppend(Progress progress, long next) {
-        var entries = log.sliceWithin(next, config.maxMessageBytes());
+        return sendAppend(
+                progress, next, next > log.evicted() ? log.sliceWithin(next, config.maxMessageBytes()) : List.of());
+    }
+
+    private long sendAppend(Progress progress, long next, List<Entry> entries) {
         long commit = writeTracker.safeCommit(members, log);
         outbox.send(
                 new Message.Append(progress.id, config.id(), term, log.termAt(next - 1), next - 1, entries, commit));
@@ -524,12 +596,13 @@ final class Leader implements RoleState {
         return next - 1 + entries.size();
     }
 
-    private void sendSnapshot(Progress progress) {
-        if (!progress.active) {
-            // Do not create a snapshot for an inactive peer. Its next heartbeat response triggers a retry.
-            var probe = new Replication.Probe(log.base());
-            probe.awaitingReply = true;
-            progress.mode = probe;
+    private void sendSnapshot(Progress progress, long next) {
+        boolean awaitsOlder = log.mayHaveOlder() && next > 1;
+        needsOlder |= awaitsOlder;
+        if (!progress.active || awaitsOlder) {
+            // Do not create a snapshot for a peer that is inactive or may need none. Its next heartbeat response
+            // triggers a retry.
+            pauseAndProbe(progress, next);
             return;
         }
         long index = log.applied();

@@ -7,16 +7,18 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/// The in-memory raft log: the entries since the last compaction, and the committed, applying and applied indexes.
-/// Confined to its [Raft].
+/// The raft log: the entries since the last compaction, and the committed, applying and applied indexes. Confined to
+/// its [Raft].
 ///
 /// `base` is the index of the last compacted entry, whose term is still known. In ascending order:
 ///
 ///       base | first ... applied ... applying ... committed ... last
 ///
+/// The entries up to `evicted` are only on disk. The log keeps their [LogOutline], and their data takes a [Fetch].
+///
 /// Invariants: indexes are consecutive and terms never decrease; `applied <= applying <= committed <= last`; `base <=
-/// applying`; committed entries are never overwritten. `applied` is below `base` only while a snapshot from the leader
-/// is being installed.
+/// applying`; `base <= evicted <= committed`; committed entries are never overwritten. `applied` is below `base` only
+/// while a snapshot from the leader is being installed.
 final class Log {
     /// An upper bound on an entry's encoding overhead in a message: tags, term, index, type and length.
     static final int ENTRY_OVERHEAD = 32;
@@ -25,12 +27,19 @@ final class Log {
 
     /// The maximum number of entries in one apply batch. It limits a batch to a few milliseconds of work, so that
     /// the applying thread stays responsive.
-    private static final int MAX_APPLY_BATCH = 4_096;
+    static final int MAX_APPLY_BATCH = 4_096;
 
     private long base;
-    private long baseTerm;
 
-    /// The backing array. The entry at `index` is `slots[head + index - base - 1]`.
+    /// The entries after `base`, up to `evicted`.
+    private LogOutline outline;
+
+    private long evicted;
+
+    /// Whether the disk may hold entries up to `base` that [#prepend] has yet to add.
+    private boolean mayHaveOlder;
+
+    /// The backing array. The entry at `index` is `slots[head + index - evicted - 1]`.
     private @Nullable Entry[] slots = new @Nullable Entry[MIN_CAPACITY];
 
     private int head;
@@ -41,6 +50,9 @@ final class Log {
     private long applying;
     private long applied;
 
+    /// The total [#sizeOf] the entries after `applying`, up to `committed`.
+    private long backlogBytes;
+
     /// An upper bound on the index of the last configuration change.
     private long lastConfChange;
 
@@ -48,8 +60,14 @@ final class Log {
     private List<Entry> lastSlice = List.of();
 
     Log(SnapshotMeta snapshot, List<Entry> entries, long committed, long applied) {
-        base = snapshot.index();
-        baseTerm = snapshot.term();
+        this(new LogOutline(snapshot.index(), snapshot.term()), entries, committed, applied);
+    }
+
+    /// Creates a log of the committed entries in `onDisk`, followed by `entries`.
+    Log(LogOutline onDisk, List<Entry> entries, long committed, long applied) {
+        outline = onDisk.copy();
+        base = outline.base();
+        evicted = outline.lastIndex();
         long knownCommitted = 0;
         for (var entry : entries) {
             if (entry.type() != EntryType.NORMAL) {
@@ -67,12 +85,15 @@ final class Log {
         this.applied = Math.max(applied, base);
         this.applying = this.applied;
         this.committed = Math.max(Math.max(committed, endsInBootstrap() ? 0 : knownCommitted), this.applied);
+        this.committed = Math.max(this.committed, evicted);
+        backlogBytes = (applying < evicted ? onDisk.appendedBytes() : 0)
+                + sizeIn(Math.max(applying, evicted) + 1, this.committed);
     }
 
     /// Returns whether the log holds nothing but the configuration changes that bootstrap the cluster. Some may be
     /// missing, and the others would add up to a configuration that never existed, perhaps of this member alone.
     private boolean endsInBootstrap() {
-        return base == 0
+        return evicted == 0
                 && size > 0
                 && lastConfChange >= size
                 && LongStream.rangeClosed(1, size).allMatch(index -> at(index).type() != EntryType.NORMAL);
@@ -86,15 +107,20 @@ final class Log {
         return base + 1;
     }
 
+    /// Returns the index before the first entry in memory.
+    long evicted() {
+        return evicted;
+    }
+
     long lastIndex() {
-        return base + size;
+        return evicted + size;
     }
 
     long lastTerm() {
-        return size == 0 ? baseTerm : at(lastIndex()).term();
+        return termAt(lastIndex());
     }
 
-    /// Returns the total data size of all entries.
+    /// Returns the total data size of the entries in memory.
     long bytes() {
         return bytes;
     }
@@ -111,16 +137,30 @@ final class Log {
         return applied;
     }
 
+    long backlogBytes() {
+        return backlogBytes;
+    }
+
+    /// Returns the size of an entry's data plus its overhead.
+    static long sizeOf(Entry entry) {
+        return (long) entry.data().length + ENTRY_OVERHEAD;
+    }
+
+    private long sizeIn(long from, long to) {
+        return bytesIn(from, to) + Math.max(0, to - from + 1) * ENTRY_OVERHEAD;
+    }
+
+    /// Returns an entry that is in memory.
     Entry at(long index) {
-        if (index <= base || index > lastIndex()) {
+        if (index <= evicted || index > lastIndex()) {
             throw new IllegalStateException(
-                    "no entry at " + index + ", the log has [" + firstIndex() + ", " + lastIndex() + "]");
+                    "no entry at " + index + ", the log has [" + (evicted + 1) + ", " + lastIndex() + "]");
         }
-        return Objects.requireNonNull(slots[head + (int) (index - base) - 1]);
+        return Objects.requireNonNull(slots[head + (int) (index - evicted) - 1]);
     }
 
     long termAt(long index) {
-        return index == base ? baseTerm : at(index).term();
+        return index <= evicted ? outline.termAt(index) : at(index).term();
     }
 
     /// Returns whether the entry at `index`, which may be the last compacted one, has the given term.
@@ -194,11 +234,11 @@ final class Log {
     }
 
     /// Returns the index to compact to, so that at most `keepEntries` entries and `keepBytes` bytes of data remain
-    /// up to `index`. Never returns more than `index`.
+    /// in memory up to `index`. Never returns more than `index`.
     long compactionIndex(long index, long keepEntries, long keepBytes) {
         long to = index;
         long bytes = 0;
-        while (to > base && index - to < keepEntries) {
+        while (to > evicted && index - to < keepEntries) {
             bytes += at(to).data().length;
             if (bytes > keepBytes) {
                 break;
@@ -216,17 +256,67 @@ final class Log {
         if (index <= base) {
             return;
         }
-        long term = termAt(index);
-        for (int drop = (int) (index - base); drop > 0; drop--) {
-            bytes -= Objects.requireNonNull(slots[head]).data().length;
+        evict(index);
+        outline.compact(index);
+        base = index;
+        mayHaveOlder = false;
+    }
+
+    /// Drops the data of the entries up to and including `index`, which must be committed and durable.
+    void evict(long index) {
+        if (index <= evicted) {
+            return;
+        }
+        while (evicted < index) {
+            var entry = Objects.requireNonNull(slots[head]);
+            outline.append(entry);
+            bytes -= entry.data().length;
             slots[head] = null;
             head++;
             size--;
+            evicted++;
         }
-        base = index;
-        baseTerm = term;
         lastSlice = List.of();
         shrink();
+    }
+
+    /// Returns the index up to which entries must be evicted, so that the [#sizeOf] the others is at most `maxBytes`.
+    /// Never returns more than `limit`.
+    long evictionIndex(long limit, long maxBytes) {
+        long remaining = bytes + (long) size * ENTRY_OVERHEAD;
+        long to = evicted;
+        while (remaining > maxBytes && to < limit) {
+            remaining -= sizeOf(at(++to));
+        }
+        return to;
+    }
+
+    /// Returns whether `entries` are a valid result of `fetch`.
+    boolean isResultOf(Fetch fetch, List<Entry> entries) {
+        long index = fetch.from();
+        for (var entry : entries) {
+            if (entry.index() != index++ || !matches(entry.index(), entry.term())) {
+                return false;
+            }
+        }
+        return !entries.isEmpty() && entries.getLast().index() <= fetch.to();
+    }
+
+    void expectOlder() {
+        mayHaveOlder = true;
+    }
+
+    boolean mayHaveOlder() {
+        return mayHaveOlder;
+    }
+
+    /// Adds the expected entries before the first one. Ignores them if the log was compacted in the meantime.
+    void prepend(@Nullable LogOutline older) {
+        if (mayHaveOlder && older != null) {
+            outline.prepend(older);
+            base = outline.base();
+        }
+        mayHaveOlder = false;
     }
 
     private void shrink() {
@@ -243,7 +333,10 @@ final class Log {
         size = 0;
         bytes = 0;
         base = snapshot.index();
-        baseTerm = snapshot.term();
+        outline = new LogOutline(base, snapshot.term());
+        evicted = base;
+        mayHaveOlder = false;
+        backlogBytes = 0;
         committed = base;
         applying = base;
         lastSlice = List.of();
@@ -257,11 +350,11 @@ final class Log {
         if (lastSlice.size() == to - from + 1 && lastSlice.getFirst().index() == from) {
             return lastSlice;
         }
-        if (from <= base || to > lastIndex()) {
+        if (from <= evicted || to > lastIndex()) {
             throw new IllegalStateException(
-                    "no entries [" + from + ", " + to + "] in [" + firstIndex() + ", " + lastIndex() + "]");
+                    "no entries [" + from + ", " + to + "] in [" + (evicted + 1) + ", " + lastIndex() + "]");
         }
-        int start = head + (int) (from - base) - 1;
+        int start = head + (int) (from - evicted) - 1;
         lastSlice = Collections.unmodifiableList(
                 Arrays.asList(Arrays.copyOfRange(slots, start, start + (int) (to - from) + 1, Entry[].class)));
         return lastSlice;
@@ -305,6 +398,7 @@ final class Log {
         if (endsInBootstrap()) {
             return;
         }
+        backlogBytes += sizeIn(committed + 1, index);
         committed = Math.max(committed, index);
     }
 
@@ -316,8 +410,20 @@ final class Log {
             return List.of();
         }
         long from = applying + 1;
-        applying = lastWithin(from, end, bytes);
-        return slice(from, applying);
+        var batch = slice(from, lastWithin(from, end, bytes));
+        delivered(batch);
+        return batch;
+    }
+
+    /// Advances the applying index past the next entries.
+    void delivered(List<Entry> batch) {
+        for (var entry : batch) {
+            backlogBytes -= sizeOf(entry);
+        }
+        applying = batch.getLast().index();
+        if (applying == committed) {
+            backlogBytes = 0; // the initial value is an upper bound
+        }
     }
 
     void appliedTo(long index) {
@@ -334,7 +440,10 @@ final class Log {
 
     /// Returns whether an uncompacted entry from `from` to `to`, inclusive, is a configuration change.
     boolean hasConfChange(long from, long to) {
-        for (long index = Math.max(from, base + 1); index <= Math.min(to, lastConfChange); index++) {
+        if (from <= evicted && outline.hasConfChange(from, to)) {
+            return true;
+        }
+        for (long index = Math.max(from, evicted + 1); index <= Math.min(to, lastConfChange); index++) {
             if (at(index).type() != EntryType.NORMAL) {
                 return true;
             }

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Collects outgoing messages and read states for the next [Ready]. Confined to its [Raft].
+/// Collects outgoing messages, read states and fetches for the next [Ready]. Confined to its [Raft].
 ///
 /// Votes and append acknowledgments go through [#sendWhenDurable], because they vouch for persisted state. So do vote
 /// requests: otherwise a candidate that crashes could campaign twice in one term, win twice, and append two different
@@ -18,6 +18,7 @@ final class Outbox {
     private List<Message> immediate = new ArrayList<>();
     private List<Message> awaitingWrite = new ArrayList<>();
     private List<ReadState> reads = new ArrayList<>();
+    private final List<Fetch> fetches = new ArrayList<>();
 
     /// The proposals for `leader` that are not in a message yet.
     private final List<Message.Payload> forwarded = new ArrayList<>();
@@ -74,8 +75,16 @@ final class Outbox {
         reads.add(read);
     }
 
+    void addFetch(Fetch fetch) {
+        fetches.add(fetch);
+    }
+
     boolean isEmpty() {
-        return immediate.isEmpty() && forwarded.isEmpty() && awaitingWrite.isEmpty() && reads.isEmpty();
+        return immediate.isEmpty()
+                && forwarded.isEmpty()
+                && awaitingWrite.isEmpty()
+                && reads.isEmpty()
+                && fetches.isEmpty();
     }
 
     boolean hasWaiting() {
@@ -105,6 +114,15 @@ final class Outbox {
         var taken = awaitingWrite;
         awaitingWrite = new ArrayList<>();
         return Collections.unmodifiableList(taken);
+    }
+
+    List<Fetch> takeFetches() {
+        if (fetches.isEmpty()) {
+            return List.of();
+        }
+        var taken = List.copyOf(fetches);
+        fetches.clear();
+        return taken;
     }
 
     List<ReadState> takeReads() {

@@ -1,5 +1,7 @@
 package dev.cetera.raft;
 
+import org.jspecify.annotations.Nullable;
+
 /// The leader's view of one other member's replication progress. Confined to its [Raft].
 final class Progress {
     final long id;
@@ -17,6 +19,10 @@ final class Progress {
 
     /// The highest ReadIndex round that the peer has acknowledged.
     long ackedRound;
+
+    /// The outstanding fetch of evicted entries for the peer.
+    @Nullable
+    Fetch fetch;
 
     Progress(long id, long next) {
         this.id = id;

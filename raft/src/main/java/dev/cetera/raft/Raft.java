@@ -5,6 +5,7 @@ import dev.cetera.raft.Message.VoteKind;
 import dev.cetera.raft.RoleState.Candidate;
 import dev.cetera.raft.RoleState.Follower;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /// Inputs such as [#tick], [#step], [#propose], [#readIndex], [#persisted] and [#applied] update the state immediately.
 /// The caller collects the resulting work with [#ready].
 public final class Raft {
+    /// The number of election timeouts by which a member with a backlog on disk delays its campaign.
+    private static final int BACKLOG_DELAY_TIMEOUTS = 3;
+
     private final RaftConfig config;
     private final SplittableRandom random;
 
@@ -37,11 +41,15 @@ public final class Raft {
 
     private int electionTimeout;
 
+    /// Ticks for which the campaign that is due has been delayed.
+    private int campaignDelayed;
+
     // Pending output
 
     private final WriteTracker writeTracker;
     private final Outbox outbox;
     private final LogReceiver logReceiver;
+    private final ApplyQueue applyQueue;
 
     /// The indexes of the configuration changes that were delivered for applying but not yet reported to
     /// [#confChanged].
@@ -58,7 +66,7 @@ public final class Raft {
         // Mix in the ID: members with the same seed would otherwise split the vote repeatedly.
         random = new SplittableRandom(config.seed() ^ Long.reverse(config.id()));
         var hardState = recovered.hardState();
-        log = new Log(recovered.snapshot(), recovered.entries(), hardState.commit(), recovered.applied());
+        log = new Log(recovered.evicted(), recovered.entries(), hardState.commit(), recovered.applied());
         // A crash may have kept entries of a new term but lost the hard state. No vote was sent in that term then.
         term = Math.max(hardState.term(), log.lastTerm());
         vote = term == hardState.term() ? hardState.vote() : 0;
@@ -67,6 +75,7 @@ public final class Raft {
                 new WriteTracker(new HardState(hardState.term(), hardState.vote(), log.committed()), log.lastIndex());
         outbox = new Outbox(config.id());
         logReceiver = new LogReceiver(config.id(), log, writeTracker, outbox);
+        applyQueue = new ApplyQueue(log, outbox, config.maxMessageBytes());
         resetElectionTimeout();
     }
 
@@ -82,11 +91,19 @@ public final class Raft {
             }
             case Follower _, Candidate _ -> {
                 electionElapsed = Math.min(electionElapsed + 1, electionTimeout);
-                if (electionElapsed == electionTimeout) {
+                if (electionElapsed < electionTimeout) {
+                    campaignDelayed = 0;
+                } else if (!delaysCampaign()) {
                     campaign();
                 }
             }
         }
+    }
+
+    /// Lets other members campaign first while evicted entries are unapplied, because this member would serve no
+    /// request as the leader until it has applied them. The delay is bounded: the others may lack entries.
+    private boolean delaysCampaign() {
+        return log.applying() < log.evicted() && campaignDelayed++ < BACKLOG_DELAY_TIMEOUTS * config.electionTicks();
     }
 
     private void resetElectionTimeout() {
@@ -220,6 +237,7 @@ public final class Raft {
         // its configuration. The leader retries.
         if (pendingConfChanges.isEmpty() && logReceiver.handleSnapshot(install)) {
             members = new Membership(install.snapshot().meta().conf());
+            applyQueue.reset();
         }
     }
 
@@ -545,19 +563,99 @@ public final class Raft {
         }
     }
 
+    // Eviction
+
+    /// Like [#compactBehind], but the entries stay in the log, and are fetched from disk if a peer needs them.
+    public void evictBehind(long index, long keepEntries, long keepBytes) {
+        log.evict(Math.min(log.compactionIndex(index, keepEntries, keepBytes), maxApplicableIndex()));
+    }
+
+    /// Like [#compactReplicated], but the entries stay in the log. A peer that is added later may need them.
+    public void evictReplicated(long keepEntries) {
+        if (state instanceof Leader leader) {
+            log.evict(Math.min(leader.minMatch(), log.applied()) - keepEntries);
+        }
+    }
+
+    /// Evicts the oldest entries, applied or not, until at most `maxBytes` remain in memory. Entries that are not yet
+    /// committed and durable stay.
+    public void evictBeyond(long maxBytes) {
+        log.evict(log.evictionIndex(maxApplicableIndex(), maxBytes));
+    }
+
+    /// Supplies the result of a fetch. It is ignored if it is no longer needed.
+    ///
+    /// @return false if the entries are not those of the log; this counts as [#fetchFailed]
+    /// @throws IllegalStateException in that case, if the entries are to be applied
+    public boolean fetched(Fetch fetch, List<Entry> entries) {
+        if (applyQueue.awaits(fetch)) {
+            if (!log.isResultOf(fetch, entries)) {
+                throw new IllegalStateException(
+                        "the entries on disk from index " + fetch.from() + " are not the log's");
+            }
+            applyQueue.fetched(entries);
+        } else if (state instanceof Leader leader && leader.completeFetch(fetch)) {
+            if (!log.isResultOf(fetch, entries)) {
+                giveUp(leader, fetch);
+                return false;
+            }
+            leader.sendFetched(fetch.peer(), entries);
+        }
+        return true;
+    }
+
+    /// Reports that entries could not be read. A peer that needs them gets a snapshot instead.
+    ///
+    /// @return false if this member must apply the entries, and therefore cannot continue
+    public boolean fetchFailed(Fetch fetch) {
+        if (state instanceof Leader leader && leader.completeFetch(fetch)) {
+            giveUp(leader, fetch);
+        }
+        return !applyQueue.awaits(fetch);
+    }
+
+    private void giveUp(Leader leader, Fetch fetch) {
+        log.compact(Math.min(fetch.from(), log.applied()));
+        leader.pause(fetch.peer(), fetch.from());
+    }
+
+    /// Announces that the disk may hold entries up to the recovered snapshot. A peer that needs them then gets no
+    /// snapshot until [#addOlderEntries] is called. Must precede any compaction.
+    public void expectOlderEntries() {
+        log.expectOlder();
+    }
+
+    /// Returns whether a peer waits for [#addOlderEntries].
+    public boolean needsOlderEntries() {
+        return log.mayHaveOlder() && state instanceof Leader leader && leader.needsOlder();
+    }
+
+    /// Extends the log backwards, unless it was compacted or replaced since [#expectOlderEntries].
+    ///
+    /// @param older the entries on disk that end at the recovered snapshot, or null if there are none
+    public void addOlderEntries(@Nullable LogOutline older) {
+        log.prepend(older);
+    }
+
+    /// Stops or resumes the delivery of entries in [Ready#apply]. Undelivered entries can be evicted.
+    public void pauseApply(boolean paused) {
+        applyQueue.setPaused(paused);
+    }
+
     // Output
 
     /// Returns whether [#ready] would return any work. A leader builds its messages here, so call this after a
     /// batch of inputs and not after each one.
     public boolean hasReady() {
         flush();
-        return !outbox.isEmpty() || hasWrite() || maxApplicableIndex() > log.applying();
+        return !outbox.isEmpty() || hasWrite() || applyQueue.hasNext(maxApplicableIndex());
     }
 
     private void flush() {
         if (state instanceof Leader leader) {
             leader.flush();
         }
+        applyQueue.flush(maxApplicableIndex());
     }
 
     /// Returns the pending work. Each item is returned only once.
@@ -567,13 +665,13 @@ public final class Raft {
             outbox.releaseWaiting();
         }
         var write = hasWrite() || outbox.hasWaiting() ? takeWrite() : null;
-        var apply = log.nextCommittedEntries(maxApplicableIndex(), config.maxMessageBytes());
+        var apply = applyQueue.next(maxApplicableIndex());
         for (var entry : apply) {
             if (entry.type() != EntryType.NORMAL) {
                 pendingConfChanges.add(entry.index());
             }
         }
-        return new Ready(outbox.takeImmediate(), write, apply, outbox.takeReads());
+        return new Ready(outbox.takeImmediate(), write, apply, outbox.takeReads(), outbox.takeFetches());
     }
 
     private long maxApplicableIndex() {
@@ -635,7 +733,22 @@ public final class Raft {
         return log.lastIndex();
     }
 
-    /// Returns the total data size of the entries in the log.
+    /// Returns the index of the first entry that is not evicted, or the last index plus one if there is none.
+    public long firstIndexInMemory() {
+        return log.evicted() + 1;
+    }
+
+    /// Returns the size of the committed entries that were not yet delivered for applying, in memory or on disk.
+    public long backlogBytes() {
+        return log.backlogBytes();
+    }
+
+    /// Returns the highest index that all members are known to have, or -1 if this member is not the leader.
+    public long replicatedIndex() {
+        return state instanceof Leader leader ? leader.minMatch() : -1;
+    }
+
+    /// Returns the total data size of the entries in memory.
     public long logBytes() {
         return log.bytes();
     }

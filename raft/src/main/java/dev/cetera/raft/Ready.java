@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// @param write the state to persist, if any; writes must be performed in the order in which they were returned
 /// @param apply the entries to apply, in order; they are committed and locally durable, and each is returned once
 /// @param reads the results of [Raft#readIndex]
-public record Ready(List<Message> send, @Nullable Write write, List<Entry> apply, List<ReadState> reads) {
+/// @param fetches the evicted entries to read from disk
+public record Ready(
+        List<Message> send, @Nullable Write write, List<Entry> apply, List<ReadState> reads, List<Fetch> fetches) {
     /// State to persist, with the votes and acknowledgments that depend on it. The messages in `then` must not be
     /// sent until this write *and all earlier ones* are durable. The caller then calls [Raft#persisted].
     ///

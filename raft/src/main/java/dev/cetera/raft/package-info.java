@@ -4,7 +4,8 @@
 /// [LogReceiver] appends those that a leader sends, and [WriteTracker] tracks which are durable. [RoleState] is the
 /// member's role in its term. [Leader] keeps a [Progress] for each peer, each in one [Replication] mode, and counts
 /// acknowledgements by the rules of [Membership] and [Quorum]. [ReadOnlyQueue] confirms reads without appending to the
-/// log.
+/// log. Evicted entries are only on disk: [LogOutline] describes them, and a [Fetch] reads them for the leader or for
+/// [ApplyQueue].
 ///
 /// The rules are those of the Raft paper and thesis, with etcd's additions: a member that is in contact with a leader
 /// ignores candidates, a leader that loses contact with a quorum steps down, and a configuration takes effect when its

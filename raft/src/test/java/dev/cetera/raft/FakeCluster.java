@@ -164,6 +164,10 @@ final class FakeCluster {
                     observer.apply(member);
                     member.work();
                 }
+                busy |= member.scan() || !member.fetches.isEmpty();
+                while (!member.fetches.isEmpty()) {
+                    member.fetchOne();
+                }
                 busy |= !member.outstanding.isEmpty();
             }
             for (int waiting = inFlight.size(); waiting > 0; waiting--) {

@@ -1,5 +1,7 @@
 package dev.cetera.raft;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -8,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One member: the machine, a disk that keeps what was written in order up to the crash, and a state machine
@@ -40,6 +43,17 @@ final class FakeMember {
     Snapshot snapshot = new Snapshot(SnapshotMeta.NONE, ByteBuffer.allocate(8).array());
     final List<Entry> entries = new ArrayList<>();
     final ArrayDeque<Ready.Write> outstanding = new ArrayDeque<>();
+
+    /// The entries before `entries`, which a local snapshot covers.
+    private final List<Entry> history = new ArrayList<>();
+
+    /// The fetches that wait for the disk.
+    final ArrayDeque<Fetch> fetches = new ArrayDeque<>();
+
+    /// Whether a start leaves committed entries on disk, and finds the history on demand.
+    boolean evicts;
+
+    private @Nullable LogOutline older;
 
     // ---- the state machine ----
     private final ArrayDeque<Work> work = new ArrayDeque<>();
@@ -83,6 +97,7 @@ final class FakeMember {
             torn.entries().stream().limit(tornEntries).forEach(this::put);
         }
         outstanding.clear();
+        fetches.clear();
         work.clear();
         raft = null;
     }
@@ -114,7 +129,19 @@ final class FakeMember {
                 seed);
         long base = snapshot.meta().index();
         var log = entries.stream().filter(entry -> entry.index() > base).toList();
-        raft = new Raft(config, new RecoveredState(hardState, snapshot.meta(), log, from));
+        var evicted = new LogOutline(base, snapshot.meta().term());
+        log.stream()
+                .filter(entry -> evicts && entry.index() <= hardState.commit())
+                .forEach(evicted::append);
+        var loaded = log.subList((int) (evicted.lastIndex() - base), log.size());
+        raft = new Raft(config, new RecoveredState(hardState, snapshot.meta(), evicted, loaded, from));
+        older = null;
+        if (evicts && !history.isEmpty()) {
+            older = new LogOutline(
+                    history.getFirst().index(), history.getFirst().term());
+            history.stream().skip(1).forEach(older::append);
+            raft.expectOlderEntries();
+        }
         log.stream()
                 .filter(entry -> entry.index() <= from && entry.type() != EntryType.NORMAL)
                 .forEach(this::confChanged);
@@ -140,11 +167,40 @@ final class FakeMember {
                 }
             }
             ready.apply().forEach(entry -> work.add(new Work.Apply(entry)));
+            fetches.addAll(ready.fetches());
             for (var read : ready.reads()) {
                 cluster.tell(() -> id + " answers read " + read.requestId() + ": index " + read.index());
                 cluster.checker.answered(this, read);
             }
         }
+    }
+
+    /// Completes the oldest fetch, with entries from the disk.
+    void fetchOne() {
+        var fetch = fetches.removeFirst();
+        var found = Stream.concat(history.stream(), entries.stream())
+                .filter(entry -> entry.index() >= fetch.from() && entry.index() <= fetch.to())
+                .limit(1 + fetch.maxBytes() / 50)
+                .toList();
+        if (found.isEmpty() || found.getFirst().index() != fetch.from()) {
+            assertThat(raft().fetchFailed(fetch))
+                    .as("%s is obsolete or for a peer", fetch)
+                    .isTrue();
+        } else {
+            assertThat(raft().fetched(fetch, found))
+                    .as("%s matches the log", fetch)
+                    .isTrue();
+        }
+        cluster.touched(this);
+    }
+
+    /// Supplies the history if raft waits for it, and returns whether it did.
+    boolean scan() {
+        boolean needed = raft().needsOlderEntries();
+        if (needed) {
+            raft().addOlderEntries(older);
+        }
+        return needed;
     }
 
     private void send(Message message) {
@@ -182,6 +238,7 @@ final class FakeMember {
         if (write.snapshot() != null) {
             snapshot = write.snapshot();
             entries.clear();
+            history.clear();
         }
         write.entries().forEach(this::put);
         hardState = write.hardState();
@@ -257,8 +314,13 @@ final class FakeMember {
         if (applied > snapshot.meta().index() && work.isEmpty() && outstanding.isEmpty() && !installing) {
             var meta = new SnapshotMeta(applied, raft().termAt(applied), raft().confState());
             snapshot = new Snapshot(meta, encode(digest));
+            entries.stream().filter(entry -> entry.index() <= applied).forEach(history::add);
             entries.removeIf(entry -> entry.index() <= applied);
-            raft().compact(Math.max(0, applied - keep));
+            if (evicts && keep > 0) {
+                raft().evictBehind(applied, keep - 1, Long.MAX_VALUE);
+            } else {
+                raft().compact(Math.max(0, applied - keep));
+            }
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,8 @@ final class SimulationTest {
     /// After each [#SEEDS] seeds, this many run small clusters under constant changes of membership and leadership.
     private static final int CHURN_SEEDS = 600;
 
+    private static final int EVICTION_SEEDS = 500;
+
     private final FakeCluster cluster = new FakeCluster();
     private final OwnRules rules = new OwnRules(cluster);
 
@@ -31,6 +34,15 @@ final class SimulationTest {
     private int proposals;
     private long requests;
 
+    private enum Eviction {
+        FOR_PEER,
+        FOR_APPLY,
+        FAILURE,
+        SCAN
+    }
+
+    private final EnumMap<Eviction, Integer> evictions = new EnumMap<>(Eviction.class);
+
     private boolean churn;
     private boolean removedLeave;
     private final List<Message> old = new ArrayList<>();
@@ -38,6 +50,10 @@ final class SimulationTest {
     private final Set<Long> gone = new HashSet<>();
 
     private static SimulationTest run(long seed, FakeMember.Sabotage sabotage) {
+        return run(seed, sabotage, false);
+    }
+
+    private static SimulationTest run(long seed, FakeMember.Sabotage sabotage, boolean evicts) {
         var simulation = new SimulationTest();
         simulation.cluster.observer = simulation.rules;
         var random = new Random(seed);
@@ -60,6 +76,7 @@ final class SimulationTest {
                 simulation.cluster.add(config);
             }
             simulation.cluster.member(id).sabotage = sabotage;
+            simulation.cluster.member(id).evicts = evicts;
         }
         // Half of the clusters are at work before the trouble begins.
         if (random.nextBoolean()) {
@@ -68,6 +85,9 @@ final class SimulationTest {
             simulation.cluster.settle();
         }
         for (int step = 0; step < STEPS; step++) {
+            if (evicts && random.nextInt(3) == 0) {
+                simulation.evict(random);
+            }
             if (simulation.churn && random.nextInt(6) == 0) {
                 simulation.churn(random);
             } else {
@@ -113,6 +133,34 @@ final class SimulationTest {
         if (random.nextInt(5) != 0) {
             member.work();
         }
+    }
+
+    /// Evicts entries, pauses their delivery, or completes a read from the disk.
+    private void evict(Random random) {
+        var member = leaderOr(cluster.member(1 + random.nextInt(6)), random);
+        if (random.nextBoolean()) {
+            member = cluster.member(1 + random.nextInt(4));
+        }
+        if (!member.isUp()) {
+            return;
+        }
+        var fetch = member.fetches.peekFirst();
+        if (fetch != null && fetch.peer() != Fetch.FOR_APPLY && random.nextInt(10) == 0) {
+            assertThat(member.raft().fetchFailed(member.fetches.removeFirst())).isTrue();
+            evictions.merge(Eviction.FAILURE, 1, Integer::sum);
+        } else if (fetch != null) {
+            member.fetchOne();
+            evictions.merge(fetch.peer() == Fetch.FOR_APPLY ? Eviction.FOR_APPLY : Eviction.FOR_PEER, 1, Integer::sum);
+        } else if (member.scan()) {
+            evictions.merge(Eviction.SCAN, 1, Integer::sum);
+        } else if (random.nextInt(8) == 0) {
+            member.compact(1);
+        } else {
+            member.raft().pauseApply(random.nextInt(5) == 0);
+            member.raft().evictBeyond(random.nextInt(100));
+        }
+        cluster.touched(member);
+        member.work();
     }
 
     /// Takes one of the steps on which the [OwnRules] depend.
@@ -368,6 +416,7 @@ final class SimulationTest {
         cluster.members().stream()
                 .filter(member -> !member.isUp() && !gone.contains(member.id))
                 .forEach(member -> restart(member, random));
+        cluster.up().forEach(member -> member.raft().pauseApply(false));
         for (int tick = 0; tick < 1000; tick++) {
             cluster.up().forEach(member -> member.raft().tick());
             cluster.settle();
@@ -420,6 +469,26 @@ final class SimulationTest {
         assertThat(reached).containsOnlyKeys(OwnRules.Rule.values());
         reached.forEach((rule, count) ->
                 assertThat(count).as("times that %s took effect", rule).isGreaterThanOrEqualTo(5));
+    }
+
+    @Test
+    void evictedEntriesAreReplicatedAndAppliedUnderFaults() {
+        var reached = new EnumMap<Eviction, Integer>(Eviction.class);
+        // Half of these seeds have constant changes of membership.
+        for (long seed : Seeds.range(SEEDS - EVICTION_SEEDS / 2, SEEDS + EVICTION_SEEDS / 2)) {
+            try {
+                var simulation = run(seed, FakeMember.Sabotage.NONE, true);
+                simulation.recover(seed);
+                simulation.evictions.forEach((kind, count) -> reached.merge(kind, count, Integer::sum));
+                var leader = Objects.requireNonNull(simulation.cluster.leader());
+                assertThat(leader.raft().backlogBytes()).isZero();
+            } catch (AssertionError | RuntimeException failure) {
+                throw new AssertionError("seed " + seed + ": " + failure.getMessage(), failure);
+            }
+        }
+        assertThat(reached).containsOnlyKeys(Eviction.values());
+        reached.forEach(
+                (kind, count) -> assertThat(count).as("times of %s", kind).isGreaterThanOrEqualTo(5));
     }
 
     @Test

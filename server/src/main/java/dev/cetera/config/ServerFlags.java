@@ -217,6 +217,11 @@ final class ServerFlags {
                         "Maximum number of snapshot files to retain; 0 retains all."),
                 flag(MemberSetting.MAX_WALS, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
                 flag(
+                        MemberSetting.CATCH_UP_WAL_BYTES,
+                        "0",
+                        SETTING,
+                        "Disk space beyond --max-wals for members that catch up; 0 selects the default (Cetera only)."),
+                flag(
                         MemberSetting.CORS,
                         "",
                         SERVED,

@@ -40,6 +40,10 @@ record Tuning(Settings settings) {
             long entries = catchUp < 0 ? Integer.MAX_VALUE : Math.min(catchUp, Integer.MAX_VALUE);
             tuned = tuned.withLogLimits(tuned.logLimits().withCatchUpEntries(entries));
         }
+        long walBytes = settings.get(MemberSetting.CATCH_UP_WAL_BYTES);
+        if (walBytes != 0) {
+            tuned = tuned.withLogLimits(tuned.logLimits().withWalBytes(walBytes < 0 ? Long.MAX_VALUE : walBytes));
+        }
         var limits = tuned.sizes();
         return tuned.withSizes(
                 limits.withState(limits.state().withStore(store(limits.state().store()))));

@@ -8,7 +8,7 @@
 ///
 /// - `spi`: the configuration and services that a member is given.
 /// - `bootstrap`: opening or creating the data directory.
-/// - `raft` and `apply`: the four loops that drive raft, the WAL, the state machine and the backend.
+/// - `raft` and `apply`: the five loops that drive raft, the WAL, the state machine and the backend.
 /// - `snapshot`, `lease` and `task`: snapshot transfer, lease renewal and expiry, and background tasks.
 /// - `engine`: [dev.cetera.node.engine.Engine], which wires all of these and has no threads. Start there to read the
 ///   implementation.

@@ -84,7 +84,7 @@ public record HeapPlan(long heapBytes) {
         RECEIVED_STATE(Use.INSTALLING, 48),
         /// The changes of the transaction that is being applied.
         TRANSACTION(Use.APPLYING, 16),
-        /// The raft log while it is retained for a member that is receiving a snapshot.
+        /// The raft log in memory beyond [#RECENT_LOG]. Older entries are read from the WAL.
         RETAINED_LOG(Use.APPLYING, 16, 0, 256),
         /// The entries since the last snapshot.
         RECENT_LOG(Use.APPLYING, 8, 4, 64),

@@ -18,6 +18,11 @@ final class BadLogException extends Exception {
         this.offset = offset;
     }
 
+    /// Returns this error with the file's current path. A segment is opened under a temporary name.
+    BadLogException in(Path current) {
+        return new BadLogException(current, offset, reason);
+    }
+
     /// Converts this error to a [CorruptionException].
     ///
     /// @param form the message format, with `%s` for the reason

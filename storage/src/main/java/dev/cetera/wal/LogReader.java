@@ -3,35 +3,66 @@ package dev.cetera.wal;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
+import dev.cetera.raft.LogOutline;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Replays WAL records into a member's initial state. Single-use and confined to one thread.
+/// Replays WAL records into a member's initial state. Committed entries beyond a limit stay on disk.
+/// Single-use and confined to one thread.
 final class LogReader {
+    /// Receives the position of each entry after the start snapshot.
+    @FunctionalInterface
+    interface EntryListener {
+        /// Reports where an entry starts.
+        ///
+        /// @param fileIndex see [RecordReader#fileIndex]
+        /// @param crc the running checksum before the record
+        void found(long index, int fileIndex, long offset, int crc);
+    }
+
+    /// The memory of an entry in addition to its data.
+    private static final int ENTRY_BYTES = 64;
+
     private final RecordReader records;
     private final Wal.SnapshotMark start;
     private final UnaryOperator<Entry> retained;
-    private final ArrayList<Entry> entries = new ArrayList<>();
+    private final Wal.Loading loading;
+    private final LogOutline evicted;
+    private final ArrayList<Entry> selected = new ArrayList<>();
+
+    /// The entries after those in `evicted`, and their size.
+    private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+
+    private long bytes;
+    private EntryListener listener = (_, _, _, _) -> {};
     private byte @Nullable [] metadata;
     private HardState hardState = HardState.NONE;
     private long lastIndex;
     private boolean startFound;
 
     LogReader(RecordReader records, Wal.SnapshotMark start) {
-        this(records, start, UnaryOperator.identity());
+        this(records, start, UnaryOperator.identity(), Wal.Loading.ALL);
     }
 
     /// Creates a reader that keeps what `retained` returns for each entry.
-    LogReader(RecordReader records, Wal.SnapshotMark start, UnaryOperator<Entry> retained) {
+    LogReader(RecordReader records, Wal.SnapshotMark start, UnaryOperator<Entry> retained, Wal.Loading loading) {
+        this.loading = loading;
+        this.evicted = new LogOutline(start.index(), start.term());
         this.records = records;
         this.retained = retained;
         this.start = start;
         this.lastIndex = start.index();
+    }
+
+    void onEntry(EntryListener listener) {
+        this.listener = listener;
     }
 
     /// Reads all records.
@@ -39,12 +70,14 @@ final class LogReader {
     /// @return `END` or `TORN`
     RecordReader.Step readAll() throws IOException, BadLogException {
         while (true) {
+            long offset = records.offset();
+            int crc = records.crc();
             var step = records.next();
             if (step != RecordReader.Step.RECORD) {
                 return step;
             }
             try {
-                record();
+                record(offset, crc);
             } catch (MalformedException e) {
                 throw records.error(e.getMessage());
             }
@@ -69,19 +102,31 @@ final class LogReader {
         return metadata;
     }
 
+    LogOutline evicted() {
+        return evicted;
+    }
+
+    List<Entry> selected() {
+        return List.copyOf(selected);
+    }
+
+    private long lastEntryIndex() {
+        return evicted.lastIndex() + entries.size();
+    }
+
     Wal.Replay replay() throws BadLogException {
-        long last = start.index() + entries.size();
+        long last = lastEntryIndex();
         if (hardState.commit() > last) {
             throw records.error("wal: committed up to " + hardState.commit() + ", but the last entry is " + last);
         }
         try {
-            return new Wal.Replay(WalCodec.decodeMetadata(metadata()), hardState, entries);
+            return new Wal.Replay(WalCodec.decodeMetadata(metadata()), hardState, List.copyOf(entries));
         } catch (MalformedException e) {
             throw records.error(e.getMessage());
         }
     }
 
-    private void record() throws BadLogException, MalformedException {
+    private void record(long offset, int crc) throws BadLogException, MalformedException {
         switch (records.type()) {
             case RecordType.METADATA -> {
                 byte[] found = records.dataBytes();
@@ -90,7 +135,14 @@ final class LogReader {
                 }
                 metadata = found;
             }
-            case RecordType.ENTRY -> entry(retained.apply(RaftCodec.readEntry(records.data("Entry"))));
+            case RecordType.ENTRY -> {
+                var entry = retained.apply(RaftCodec.readEntry(records.data("Entry")));
+                entry(entry);
+                if (entry.index() > start.index()) {
+                    // A segment starts with other records, so the offset is in the same file.
+                    listener.found(entry.index(), records.fileIndex(), offset, crc);
+                }
+            }
             case RecordType.STATE -> state(RaftCodec.readHardState(records.data("HardState")));
             case RecordType.SNAPSHOT -> {
                 var mark = WalCodec.readSnapshotMark(records.data("Snapshot"));
@@ -113,6 +165,23 @@ final class LogReader {
             throw records.error("wal: term " + state.term() + " follows term " + hardState.term());
         }
         hardState = state;
+        evict();
+    }
+
+    /// Drops the oldest entries beyond the memory limit, as far as they are committed.
+    private void evict() {
+        while (bytes > loading.maxBytes() && entries.getFirst().index() <= hardState.commit()) {
+            var entry = entries.removeFirst();
+            bytes -= size(entry);
+            evicted.append(entry);
+            if (loading.selects().test(entry)) {
+                selected.add(entry);
+            }
+        }
+    }
+
+    private static long size(Entry entry) {
+        return (long) entry.data().length + ENTRY_BYTES;
     }
 
     /// Replays an entry, which replaces earlier entries from its index on, as when a new leader overwrites them.
@@ -126,20 +195,33 @@ final class LogReader {
             throw records.error("wal: entry " + entry.index() + " of term " + entry.term()
                     + " is a configuration change without content");
         }
-        long position = entry.index() - start.index() - 1;
-        if (position > entries.size()) {
+        if (entry.index() > lastEntryIndex() + 1) {
             throw records.error("wal: slice bounds out of range");
         }
-        if (position > 0 && entry.term() < entries.get((int) position - 1).term()) {
-            throw records.error("wal: entry " + entry.index() + " of term " + entry.term() + " follows one of term "
-                    + entries.get((int) position - 1).term());
+        if (entry.index() <= start.index()) {
+            return;
         }
-        if (position >= 0) {
-            if (position < entries.size()) {
-                entries.subList((int) position, entries.size()).clear();
-            }
-            entries.add(entry);
-            lastIndex = entry.index();
+        truncateFrom(entry.index());
+        long previousTerm = entries.isEmpty()
+                ? evicted.termAt(entry.index() - 1)
+                : entries.getLast().term();
+        if (entry.index() > start.index() + 1 && entry.term() < previousTerm) {
+            throw records.error("wal: entry " + entry.index() + " of term " + entry.term() + " follows one of term "
+                    + previousTerm);
+        }
+        entries.add(entry);
+        bytes += size(entry);
+        lastIndex = entry.index();
+        evict();
+    }
+
+    private void truncateFrom(long index) {
+        while (!entries.isEmpty() && entries.getLast().index() >= index) {
+            bytes -= size(entries.removeLast());
+        }
+        if (index <= evicted.lastIndex()) {
+            evicted.truncateFrom(index);
+            selected.removeIf(entry -> entry.index() >= index);
         }
     }
 }

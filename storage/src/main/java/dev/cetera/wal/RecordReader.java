@@ -55,6 +55,21 @@ final class RecordReader {
         fileSize = files.getFirst().size();
     }
 
+    /// Creates a reader that starts at a record after the head of a segment.
+    ///
+    /// @param crc the running checksum before that record
+    RecordReader(DiskFile file, long offset, int crc) throws IOException {
+        this(List.of(file));
+        this.offset = offset;
+        this.crc.restart(crc);
+        recordsBefore = 2;
+    }
+
+    /// Returns the position of the current file in the list of segments.
+    int fileIndex() {
+        return current;
+    }
+
     int type() {
         return type;
     }

@@ -4,6 +4,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.HardState;
+import dev.cetera.raft.LogOutline;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -11,13 +12,15 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A member's write-ahead log, open for writing.
 ///
-/// Confined to the writing thread, except that one other thread may call [#prepareNext] and [#purge]. After a failed
-/// write or sync the on-disk state is unknown, so all later writes and syncs fail.
+/// Confined to the writing thread, except that one other thread may call [#prepareNext], [#released], [#forget] and
+/// [#purge], and any thread may use the [#reader]. After a failed write or sync the on-disk state is unknown, so all
+/// later writes and syncs fail.
 public final class Wal implements Closeable {
     /// The member and cluster that own the WAL. Every segment has the same metadata.
     public record Metadata(long nodeId, long clusterId) {}
@@ -30,7 +33,7 @@ public final class Wal implements Closeable {
 
     /// The contents of the WAL after the start snapshot.
     ///
-    /// @param entries consecutive entries, starting directly after the snapshot
+    /// @param entries consecutive entries, starting directly after the snapshot or the evicted entries
     public record Replay(Metadata metadata, HardState hardState, List<Entry> entries) {
         public Replay {
             entries = List.copyOf(entries);
@@ -38,7 +41,24 @@ public final class Wal implements Closeable {
     }
 
     /// An opened WAL and its contents.
-    public record Opened(Wal wal, Replay replay) {}
+    ///
+    /// @param evicted the entries between the snapshot and those of `replay`, which were left on disk
+    /// @param selected those of the evicted entries that [Loading#selects] accepts
+    public record Opened(Wal wal, Replay replay, LogOutline evicted, List<Entry> selected) {}
+
+    /// Which entries are loaded into memory when a WAL is opened. The uncommitted ones always are.
+    ///
+    /// @param maxBytes the memory for the newest entries
+    /// @param selects accepts the few older entries that the caller needs as well
+    public record Loading(long maxBytes, Predicate<Entry> selects) {
+        public static final Loading ALL = new Loading(Long.MAX_VALUE, _ -> false);
+    }
+
+    /// A segment that a restart no longer needs.
+    ///
+    /// @param lastIndex the index of the last entry when the next segment began
+    /// @param newer the number of segments that follow it
+    public record Released(long sequence, long lastIndex, long bytes, int newer) {}
 
     /// The maximum data size of an entry. Even with the longest header, its record stays within the readers' limit.
     public static final int MAX_ENTRY_BYTES = FrameBuffer.MAX_RECORD_BYTES - 64;
@@ -52,6 +72,8 @@ public final class Wal implements Closeable {
     private final byte[] metadata;
     private final SpareSegment spare;
     private final FrameBuffer frames;
+    private final EntryPositions positions;
+    private final EntryReader reader;
 
     /// The open and locked segments, oldest first. Records are appended to the last one.
     private final ArrayDeque<Segment> locked;
@@ -75,7 +97,7 @@ public final class Wal implements Closeable {
     /// The state from which appending resumes.
     record Resume(byte[] metadata, HardState hardState, long lastIndex, int crc, long position) {}
 
-    Wal(Disk disk, Path dir, WalOptions options, List<Segment> locked, Resume from) {
+    Wal(Disk disk, Path dir, WalOptions options, List<Segment> locked, Resume from, EntryPositions positions) {
         this.disk = disk;
         this.dir = dir;
         this.options = options;
@@ -88,6 +110,9 @@ public final class Wal implements Closeable {
         this.zeroer = new TailZeroer(options.segmentBytes(), position);
         this.frames = new FrameBuffer(from.crc);
         this.spare = new SpareSegment(disk, dir, options.segmentBytes());
+        this.positions = positions;
+        this.reader = new EntryReader(disk, dir, options, positions);
+        locked.forEach(reader::share);
     }
 
     /// Returns whether the directory is readable and holds any file, as etcd 3.3 decides it. `lost+found` and the
@@ -123,7 +148,15 @@ public final class Wal implements Closeable {
     /// @throws IOException "open wal error: ..." if another process has it open, or no segment covers `start`
     public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options)
             throws IOException {
-        return WalDirectory.open(disk, dir, start, log, options);
+        return open(disk, dir, start, log, options, Loading.ALL);
+    }
+
+    /// Like [#open(Disk, Path, SnapshotMark, RepairLogger, WalOptions)], but loads only some of the entries. The
+    /// [#reader] returns the others.
+    public static Opened open(
+            Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options, Loading loading)
+            throws IOException {
+        return WalDirectory.open(disk, dir, start, log, options, loading);
     }
 
     /// Reads the records after `start` without writing or locking, and ignores a torn tail. Must not be used on a
@@ -136,7 +169,17 @@ public final class Wal implements Closeable {
     /// can drop the data that it does not need. The result must have the entry's term, index and type.
     public static Replay read(Disk disk, Path dir, SnapshotMark start, UnaryOperator<Entry> retained)
             throws IOException {
-        return WalDirectory.read(disk, dir, start, retained);
+        return WalDirectory.read(disk, dir, start, retained, Loading.ALL);
+    }
+
+    /// Like [#read(Disk, Path, SnapshotMark)], but returns only the uncommitted entries.
+    public static Replay readUncommitted(Disk disk, Path dir, SnapshotMark start) throws IOException {
+        return WalDirectory.read(disk, dir, start, UnaryOperator.identity(), new Loading(0, _ -> false));
+    }
+
+    /// Returns the reader of the entries after the snapshot from which this WAL was opened.
+    public EntryReader reader() {
+        return reader;
     }
 
     /// Returns the snapshot records up to the last recorded commit index, in write order, including the initial
@@ -166,6 +209,7 @@ public final class Wal implements Closeable {
         try {
             unsynced = true;
             for (var entry : entries) {
+                positions.add(entry.index(), locked.getLast().name(), position + frames.size(), frames.crc());
                 frames.entry(entry);
                 lastIndex = entry.index();
                 flushIfOver(FLUSH_BYTES);
@@ -267,6 +311,7 @@ public final class Wal implements Closeable {
         if (state.commit() != mark.index()) {
             throw new IllegalArgumentException(state + " is inconsistent with " + mark);
         }
+        positions.clear();
         try {
             if (lastIndex > mark.index()) {
                 lastIndex = mark.index() - 1;
@@ -298,9 +343,29 @@ public final class Wal implements Closeable {
         }
         // Keep the last segment that starts before the index, because it covers the index. The tail is always kept.
         for (int i = 0; i < before - 1; i++) {
+            reader.unshare(locked.getFirst());
             locked.removeFirst().file().close();
         }
         firstLocked = locked.getFirst().name().sequence();
+    }
+
+    /// Returns the released segments, oldest first.
+    public List<Released> released() throws IOException {
+        long end = firstLocked;
+        var segments = SegmentName.all(disk, dir, (_, _) -> {});
+        var released = new ArrayList<Released>();
+        for (int i = 0; i + 1 < segments.size() && segments.get(i).sequence() < end; i++) {
+            var segment = segments.get(i);
+            long bytes = disk.size(dir.resolve(segment.toString()));
+            released.add(
+                    new Released(segment.sequence(), segments.get(i + 1).index() - 1, bytes, segments.size() - i - 1));
+        }
+        return released;
+    }
+
+    /// Makes the entries of a segment and of all earlier ones unreadable, which frees the memory of their positions.
+    public void forget(Released segment) {
+        positions.dropBefore(segment.sequence() + 1);
     }
 
     /// Deletes the oldest released segments until at most `max` segments remain; 0 keeps all. Stops at a segment
@@ -308,12 +373,20 @@ public final class Wal implements Closeable {
     ///
     /// @return the names of the deleted files
     public List<String> purge(int max) throws IOException {
+        return purge(max, Long.MAX_VALUE);
+    }
+
+    /// Like [#purge(int)], but keeps the segments after the one with the given sequence number.
+    public List<String> purge(int max, long lastSequence) throws IOException {
         var purged = new ArrayList<String>();
         if (max <= 0) {
             return purged;
         }
         var segments = SegmentName.all(disk, dir, (_, _) -> {});
         for (var segment : segments.subList(0, Math.max(0, segments.size() - max))) {
+            if (segment.sequence() > lastSequence) {
+                break;
+            }
             // Never open a segment that this process has locked: closing it again could drop the lock.
             if (segment.sequence() >= firstLocked || !WalDirectory.deleteUnlocked(disk, dir, segment)) {
                 break;
@@ -364,6 +437,7 @@ public final class Wal implements Closeable {
         var next = spare.take();
         var name = new SegmentName(full.name().sequence() + 1, lastIndex + 1);
         locked.addLast(new Segment(name, next.file()));
+        reader.share(locked.getLast());
         position = 0;
         zeroer = new TailZeroer(options.segmentBytes(), 0);
         frames.segmentHead(metadata, hardState);

@@ -85,7 +85,7 @@ final class WalDirectory {
             }
             syncParent(disk, dir);
             var resume = new Wal.Resume(encoded, HardState.NONE, 0, crc, size);
-            return new Wal(disk, dir, options, List.of(new Segment(first, file)), resume);
+            return new Wal(disk, dir, options, List.of(new Segment(first, file)), resume, new EntryPositions(options));
         } catch (IOException | RuntimeException e) {
             try (file) {
                 throw e;
@@ -107,16 +107,17 @@ final class WalDirectory {
         }
     }
 
-    static Wal.Opened open(Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options)
+    static Wal.Opened open(
+            Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options, Wal.Loading loading)
             throws IOException {
-        var opened = openOnce(disk, dir, start, log, options);
+        var opened = openOnce(disk, dir, start, log, options, loading);
         if (opened == null) {
             var torn = new BadLogException(dir, -1, RecordReader.TORN_TEXT);
             if (!TailRepair.repair(disk, dir, log)) {
                 throw torn.corruption("WAL error (%s) cannot be repaired");
             }
             log.line(Level.INFO, "repaired WAL error (" + RecordReader.TORN_TEXT + ")");
-            opened = openOnce(disk, dir, start, QUIET, options);
+            opened = openOnce(disk, dir, start, QUIET, options, loading);
             if (opened == null) {
                 // The torn record is not in the last segment.
                 throw torn.corruption("read wal error (%s) and cannot be repaired");
@@ -125,13 +126,14 @@ final class WalDirectory {
         return opened;
     }
 
-    static Wal.Replay read(Disk disk, Path dir, Wal.SnapshotMark start, UnaryOperator<Entry> retained)
+    static Wal.Replay read(
+            Disk disk, Path dir, Wal.SnapshotMark start, UnaryOperator<Entry> retained, Wal.Loading loading)
             throws IOException {
         var names = SegmentName.from(start.index(), SegmentName.all(disk, dir, QUIET));
         var files = new ArrayList<DiskFile>();
         try {
             openForReading(disk, dir, names, files);
-            var log = new LogReader(new RecordReader(files), start, retained);
+            var log = new LogReader(new RecordReader(files), start, retained, loading);
             log.readAll();
             if (!log.startFound()) {
                 throw new CorruptionException(dir, -1, "wal: snapshot not found");
@@ -203,14 +205,18 @@ final class WalDirectory {
 
     /// Tries once to open the WAL for writing. Returns null if it has a torn record.
     private static Wal.@Nullable Opened openOnce(
-            Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options) throws IOException {
+            Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options, Wal.Loading loading)
+            throws IOException {
         var locked = new ArrayList<Segment>();
         boolean usable = false;
         try {
             lock(disk, dir, start, log, locked);
             var files = locked.stream().map(Segment::file).toList();
             var records = new RecordReader(files);
-            var contents = new LogReader(records, start);
+            var contents = new LogReader(records, start, UnaryOperator.identity(), loading);
+            var positions = new EntryPositions(options);
+            contents.onEntry((index, file, offset, crc) ->
+                    positions.add(index, locked.get(file).name(), offset, crc));
             if (contents.readAll() == RecordReader.Step.TORN) {
                 return null;
             }
@@ -229,7 +235,11 @@ final class WalDirectory {
             var resume = new Wal.Resume(
                     contents.metadata(), replay.hardState(), contents.lastIndex(), records.crc(), records.offset());
             usable = true;
-            return new Wal.Opened(new Wal(disk, dir, options, locked, resume), replay);
+            return new Wal.Opened(
+                    new Wal(disk, dir, options, locked, resume, positions),
+                    replay,
+                    contents.evicted(),
+                    contents.selected());
         } catch (BadLogException e) {
             throw e.corruption("read wal error (%s) and cannot be repaired");
         } finally {

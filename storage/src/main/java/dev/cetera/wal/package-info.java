@@ -5,6 +5,9 @@
 /// all records since the first segment. `LogReader` replays records into the initial state, `TailRepair` truncates a
 /// write torn by a power loss, and `SpareSegment` prepares the next segment file. `WalCodec` encodes the WAL's own
 /// records, and [dev.cetera.raftpb] encodes raft's.
+///
+/// [EntryReader] reads entries while the WAL is being written, at the offsets in `EntryPositions`. [HistoryScan] adds
+/// the entries before the start snapshot.
 @NullMarked
 package dev.cetera.wal;
 

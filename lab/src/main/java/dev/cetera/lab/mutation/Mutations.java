@@ -29,7 +29,19 @@ public final class Mutations {
     static final String AUTOPILOT = "autopilot";
 
     private static final List<String> AREAS = List.of(
-            HISTORIC, "raft", "log", "bolt", "store", "index", "transfer", "lease", "watch", "node", "auth", AUTOPILOT);
+            HISTORIC,
+            "raft",
+            "log",
+            "catch-up",
+            "bolt",
+            "store",
+            "index",
+            "transfer",
+            "lease",
+            "watch",
+            "node",
+            "auth",
+            AUTOPILOT);
 
     private static final String SUFFIX = ".diffs";
 

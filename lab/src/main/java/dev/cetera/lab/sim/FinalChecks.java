@@ -258,7 +258,7 @@ final class FinalChecks {
             return host + " has " + bytes + " bytes behind its newest snapshot";
         }
         // A leader retains entries for a follower that has just installed a snapshot.
-        long inMemory = host.engine().status().lastIndex() - host.engine().firstIndex() + 1;
+        long inMemory = host.engine().status().lastIndex() - host.engine().firstIndexInMemory() + 1;
         if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
             return host + " has " + inMemory + " entries in memory, and a snapshot that stands for most of them";
         }

@@ -46,6 +46,7 @@ final class Host implements SimChannel.Target {
         WAL,
         APPLY,
         BOLT,
+        WAL_READ,
         WATCH
     }
 
@@ -956,7 +957,7 @@ final class Host implements SimChannel.Target {
 
     private long stalledUntil(Stage stage) {
         return switch (stage) {
-            case WAL, BOLT -> stuckUntil;
+            case WAL, BOLT, WAL_READ -> stuckUntil;
             case APPLY -> busyUntil;
             case RAFT, WATCH -> 0;
         };
@@ -966,8 +967,8 @@ final class Host implements SimChannel.Target {
         return switch (stage) {
             case RAFT -> random.nextInt(300) * EventQueue.MICROSECOND;
             case APPLY, WATCH -> random.nextInt(random.nextInt(20) == 0 ? 50_000 : 500) * EventQueue.MICROSECOND;
-            case WAL, BOLT -> {
-                long usual = (100 + random.nextInt(stage == Stage.WAL ? 4_000 : 20_000)) * EventQueue.MICROSECOND;
+            case WAL, BOLT, WAL_READ -> {
+                long usual = (100 + random.nextInt(stage == Stage.BOLT ? 20_000 : 4_000)) * EventQueue.MICROSECOND;
                 yield eventQueue.now() < slowUntil ? usual * 50 : usual;
             }
         };
@@ -997,6 +998,7 @@ final class Host implements SimChannel.Target {
             case WAL -> engine().turn(Engine.Stage.WAL);
             case APPLY -> engine().turn(Engine.Stage.APPLY);
             case BOLT -> engine().turn(Engine.Stage.BOLT);
+            case WAL_READ -> engine().turn(Engine.Stage.WAL_READ);
             case WATCH -> serving().watching().turn();
         };
     }

@@ -63,7 +63,7 @@ record SimLimits(
         var pendingBytes = random.nextInt(4) == 0 ? 2_000 + random.nextInt(40_000) : LogLimits.DEFAULTS.pendingBytes();
         return new SimLimits(
                 random.nextBoolean() ? 10 + random.nextInt(60) : 100_000,
-                LogLimits.DEFAULTS
+                anyEviction(random)
                         .withCatchUpEntries(random.nextInt(30))
                         .withSnapshotBytes(random.nextInt(3) == 0 ? 2_000 + random.nextInt(10_000) : 64 << 20)
                         .withAppendBytes(random.nextBoolean() ? 1 << 20 : 1 + random.nextInt(1_000))
@@ -84,6 +84,17 @@ record SimLimits(
                 random.nextInt(3) == 0,
                 random.nextBoolean() ? RpcLimits.UNREAD_BYTES : 200 + random.nextInt(3_000),
                 random.nextInt(4) == 0 ? (500 + random.nextInt(3_000)) * EventQueue.MILLISECOND : 0);
+    }
+
+    /// Returns limits under which half of the clusters serve peers from the WAL, and half apply entries from it.
+    private static LogLimits anyEviction(Random random) {
+        var limits = LogLimits.DEFAULTS;
+        if (random.nextBoolean()) {
+            limits = limits.withWalBytes(1 + random.nextInt(20 * Host.WAL_SEGMENT_BYTES));
+        }
+        return random.nextBoolean()
+                ? limits
+                : limits.withMemoryBytes(random.nextInt(3_000)).withUnappliedBytes(random.nextInt(2_000));
     }
 
     private static NodeLimits anySizes(Random random, int indexDivisor) {

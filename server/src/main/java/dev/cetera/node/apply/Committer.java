@@ -12,6 +12,7 @@ import dev.cetera.mvcc.Store;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.node.snapshot.IndexedSnapshotSource;
 import dev.cetera.node.snapshot.ReceivedDatabases;
+import dev.cetera.node.snapshot.WalRetention;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.OutgoingSnapshot;
@@ -114,6 +115,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final Snapshots snapshots;
     private final ReceivedDatabases received;
     private final Wal wal;
+    private final WalRetention walRetention;
     private final MemberConfig config;
     private final long compactingNanos;
     private final TimeSource time;
@@ -156,6 +158,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             Snapshots snapshots,
             ReceivedDatabases received,
             Wal wal,
+            WalRetention walRetention,
             MemberConfig config,
             long compactingNanos,
             TimeSource time,
@@ -169,6 +172,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         this.snapshots = snapshots;
         this.received = received;
         this.wal = wal;
+        this.walRetention = walRetention;
         this.config = config;
         this.compactingNanos = compactingNanos;
         this.time = time;
@@ -211,6 +215,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
             prepareNext();
             maintainIndex();
             scrubber.run(time.nanos());
+            if (walRetention.check()) {
+                purge();
+            }
         }
     }
 
@@ -398,7 +405,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         var kept = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), ConfState.NONE));
         try {
             var purged = new ArrayList<>(snapshots.purge(config.maxSnapshots(), kept));
-            purged.addAll(wal.purge(config.maxWals()));
+            purged.addAll(walRetention.purge());
             for (var name : purged) {
                 FILE_LOG.info("purged file " + name + " successfully");
             }
@@ -465,6 +472,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             return;
         }
         received.supersede(snapshot.meta().index());
+        walRetention.snapshotSaved(snapshot.meta().index());
         nodeMetrics.snapshotSaved(encodingNanos, time.nanos() - startNanos);
         var saved = Feature.SAVED_TO_DISK_MESSAGE.in(release.get()) ? "saved snapshot to disk" : "saved snapshot";
         LOG.info(

@@ -35,10 +35,15 @@ public final class HandoverReadiness {
     /// Returns the cluster version for which the member is ready, or null if it is not ready.
     ///
     /// @param snapshotIndex the index of the newest snapshot that the WAL records
-    /// @param firstIndex the first index of the in-memory raft log
+    /// @param firstIndex the first index of the raft log
     public @Nullable Version readyVersion(long snapshotIndex, long firstIndex) {
         var now = requirement;
         return snapshotIndex >= now.index() && firstIndex > now.index() ? now.version() : null;
+    }
+
+    /// Returns the index of the last snapshot that was required, or 0.
+    public long requiredIndex() {
+        return requirement.index();
     }
 
     /// Records that the disk had no space for a snapshot.

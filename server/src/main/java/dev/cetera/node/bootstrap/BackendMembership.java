@@ -46,11 +46,11 @@ final class BackendMembership {
     /// @param stored the member buckets, as of `index`
     /// @throws StartException if the records disagree
     static Membership verify(Membership stored, long index, RecoveredState log, Path file) throws IOException {
-        if (ForceNewCluster.lastIndex(log) < index) {
+        if (log.lastIndex() < index) {
             return stored; // the WAL lacks entries that may explain any difference
         }
         var check = new BackendMembership(log.snapshot().conf(), file);
-        for (var entry : log.entries()) {
+        for (var entry : log.confChanges()) {
             if (entry.index() <= index && entry.type() == EntryType.CONF_CHANGE) {
                 check.recordChange(entry);
             }

@@ -247,7 +247,8 @@ public final class Bootstrap {
     /// also names the corrupt snapshots.
     private Wal.Opened openLog(Wal.SnapshotMark mark) throws IOException {
         try {
-            return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, environment.walOptions());
+            var loading = new Wal.Loading(environment.logLimits().memoryBytes(), StartRelease::setsVersion);
+            return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, environment.walOptions(), loading);
         } catch (IOException refused) {
             var setAside = snapshots.setAside();
             boolean mayFollow = refused instanceof CorruptionException
@@ -290,6 +291,7 @@ public final class Bootstrap {
         var recovered = new RecoveredState(
                 replay.hardState(),
                 snapshot == null ? SnapshotMeta.NONE : snapshot.meta(),
+                log.evicted(),
                 dropStaleEntries(mark, replay.entries()),
                 mark.index());
         if (isBootstrapIncomplete(recovered)) {
@@ -298,12 +300,13 @@ public final class Bootstrap {
         var machine = machine(backend, v2Store, members);
         boolean hasV2Content = v2Store.hasUserKeys();
         recovered = loadBackendMembership(recovered, machine.machine());
+        var versionEntries = new ArrayList<>(log.selected());
+        versionEntries.addAll(recovered.entries());
         environment
                 .release()
                 .set(new StartRelease(disk, config)
-                        .ofRestart(
-                                memberId, members.now().version(), recovered.entries(), backend, environment.peers()));
-        v2Deprecation.check(environment.release().get(), snapshot, hasV2Content, recovered);
+                        .ofRestart(memberId, members.now().version(), versionEntries, backend, environment.peers()));
+        v2Deprecation.check(environment.release().get(), snapshot, hasV2Content, recovered, wal.reader());
         boolean forced = forceGuard.shouldForce(replay.metadata(), recovered, machine.machine());
         if (isWalBehindBackend(memberId, recovered, machine.machine(), forced)) {
             recovered = advanceWalToBackend(wal, recovered, machine.machine());
@@ -378,7 +381,7 @@ public final class Bootstrap {
         }
         machine.loadMembership(membership);
         var meta = new SnapshotMeta(log.snapshot().index(), log.snapshot().term(), membership.confState());
-        return new RecoveredState(log.hardState(), meta, log.entries(), log.applied());
+        return new RecoveredState(log.hardState(), meta, log.evicted(), log.entries(), log.applied());
     }
 
     /// Fails if a restored member has lost both its backend and its snapshot. Restored keys exist only in the
@@ -436,7 +439,7 @@ public final class Bootstrap {
     private boolean isWalBehindBackend(long memberId, RecoveredState recovered, StateMachine machine, boolean forced)
             throws IOException {
         var backend = machine.backend();
-        long last = ForceNewCluster.lastIndex(recovered);
+        long last = recovered.lastIndex();
         long consistentIndex = backend.consistentIndex();
 
         if (consistentIndex <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, machine))) {
@@ -459,7 +462,8 @@ public final class Bootstrap {
             throws IOException {
         var time = environment.time();
         var conf = before.snapshot().conf();
-        for (var entry : before.entries()) {
+        var entries = new RecoveredEntries(before, wal.reader());
+        for (var entry = entries.next(); entry != null; entry = entries.next()) {
             // The backend already contains these entries. Applying them rebuilds the state that only the snapshot
             // stores.
             var applied = machine.apply(entry, time.nanos(), time.unixNanos());

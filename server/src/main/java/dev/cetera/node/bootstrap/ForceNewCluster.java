@@ -50,10 +50,13 @@ final class ForceNewCluster {
     static Forced force(long memberId, RecoveredState before, long consistentIndex, Members members, long skipUpTo)
             throws IOException {
         long known =
-                Math.max(Math.max(before.hardState().commit(), before.snapshot().index()), consistentIndex);
+                Math.max(Math.max(before.hardState().commit(), before.evicted().lastIndex()), consistentIndex);
         var kept = new ArrayList<Entry>();
         var membership = members.copy();
         var conf = before.snapshot().conf();
+        for (var entry : before.evicted().confChanges()) {
+            conf = entry.index() <= skipUpTo ? conf : confAfter(conf, entry, membership);
+        }
         for (var entry : before.entries()) {
             // Entries persisted while this member is the only voter are committed, and may have been acknowledged.
             if (entry.index() > known && !isOnlyVoter(memberId, conf)) {
@@ -74,7 +77,8 @@ final class ForceNewCluster {
         var all = new ArrayList<>(kept);
         all.addAll(appended);
         var state = new HardState(last.term(), last.vote(), committed + appended.size());
-        return new Forced(new RecoveredState(state, before.snapshot(), all, before.applied()), appended);
+        return new Forced(
+                new RecoveredState(state, before.snapshot(), before.evicted(), all, before.applied()), appended);
     }
 
     /// Returns whether this is the only member according to both its log and its backend. The backend may list
@@ -85,7 +89,7 @@ final class ForceNewCluster {
     static boolean isAlone(long memberId, RecoveredState before, StateMachine machine) throws IOException {
         var membership = machine.members().copy();
         var conf = before.snapshot().conf();
-        for (var entry : before.entries()) {
+        for (var entry : before.confChanges()) {
             conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, membership);
         }
         var ids = new ArrayList<String>();
@@ -98,26 +102,17 @@ final class ForceNewCluster {
     static List<Member> membersAtEndOfLog(RecoveredState log, StateMachine machine) throws IOException {
         var members = machine.members().copy();
         var conf = log.snapshot().conf();
-        for (var entry : log.entries()) {
+        for (var entry : log.confChanges()) {
             conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, members);
         }
         return members.now().members();
-    }
-
-    /// Returns the index of the last entry, or of the snapshot if no entries follow it.
-    static long lastIndex(RecoveredState before) {
-        return before.entries().isEmpty()
-                ? before.snapshot().index()
-                : before.entries().getLast().index();
     }
 
     /// Returns a hard state whose term is at least that of the last entry. A power loss may persist a term's
     /// entries without the hard state written after them, and terms in the log must never decrease.
     static HardState lastState(RecoveredState before) {
         var state = before.hardState();
-        long newest = before.entries().isEmpty()
-                ? before.snapshot().term()
-                : before.entries().getLast().term();
+        long newest = before.lastTerm();
         return newest > state.term() ? new HardState(newest, 0, state.commit()) : state;
     }
 

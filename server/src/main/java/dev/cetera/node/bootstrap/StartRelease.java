@@ -86,7 +86,7 @@ public final class StartRelease {
     /// Returns the release of a restarting member.
     ///
     /// @param loaded the cluster version of the membership that it starts from
-    /// @param entries the log after the snapshot
+    /// @param entries entries after the snapshot, including all that [#setsVersion] accepts
     Version ofRestart(long memberId, @Nullable Version loaded, List<Entry> entries, Backend backend, PeerClient peers)
             throws IOException {
         var version = lastVersion(entries, loaded, backend);
@@ -132,6 +132,12 @@ public final class StartRelease {
         return stored.hasTerm()
                 ? VersionPolicy.later(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
                 : Releases.DEFAULT;
+    }
+
+    /// Returns whether an entry sets the cluster version, conditionally or not.
+    static boolean setsVersion(Entry entry) {
+        var payload = entry.type() == EntryType.NORMAL ? candidate(entry.data()) : new EntryPayload.Empty();
+        return Members.versionSetBy(payload) != null || Members.isConditionalVersionSet(payload);
     }
 
     private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version otherwise, Backend backend)

@@ -12,6 +12,7 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
+import dev.cetera.wal.EntryReader;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,7 @@ final class V2Deprecation {
     ///
     /// @param inSnapshot whether the snapshot's v2 store has keys, users or roles
     /// @throws StartException if the stage forbids the member's v2 content
-    void check(Version release, @Nullable Snapshot snapshot, boolean inSnapshot, RecoveredState log)
+    void check(Version release, @Nullable Snapshot snapshot, boolean inSnapshot, RecoveredState log, EntryReader reader)
             throws IOException {
         boolean enforced = Feature.V2_CONTENT_REFUSED.in(release);
         if (!enforced && flag.equals(NOT_YET)) {
@@ -51,7 +52,7 @@ final class V2Deprecation {
             }
             return;
         }
-        if (!(inSnapshot || enforced) || !remainsAfterReplay(snapshot, log)) {
+        if (!(inSnapshot || enforced) || !remainsAfterReplay(snapshot, log, reader)) {
             return;
         }
         if (flag.equals(SKIP_CHECK)) {
@@ -63,7 +64,8 @@ final class V2Deprecation {
                 + " for stage --v2-deprecation=" + (enforced ? "write-only" : flag));
     }
 
-    private static boolean remainsAfterReplay(@Nullable Snapshot snapshot, RecoveredState log) throws IOException {
+    private static boolean remainsAfterReplay(@Nullable Snapshot snapshot, RecoveredState log, EntryReader reader)
+            throws IOException {
         var store = new V2Store();
         var members = new Members(store);
         if (snapshot != null) {
@@ -73,7 +75,8 @@ final class V2Deprecation {
         if (Feature.BACKEND_MEMBERSHIP.in(members.now().version())) {
             return store.hasUserKeys(); // later v2 requests have no effect
         }
-        for (var entry : log.entries()) {
+        var entries = new RecoveredEntries(log, reader);
+        for (var entry = entries.next(); entry != null; entry = entries.next()) {
             var payload = entry.type() == EntryType.NORMAL ? EntryPayload.decode(entry.data()) : null;
             if (payload != null && Members.isConditionalVersionSet(payload)) {
                 return false; // applying it checks the content

@@ -3,6 +3,8 @@ package dev.cetera.node.engine;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.apply.StateMachine;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.Membership;
 import dev.cetera.cluster.MembershipRefusal;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
@@ -26,6 +28,9 @@ import dev.cetera.raft.Role;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raft.Status;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +45,8 @@ final class ApplyEffects implements Applier.Effects {
     private final long memberId;
     private final StateMachine machine;
     private final Supplier<Status> status;
+    private final BooleanSupplier hasBacklog;
+    private final List<Member> remotes;
     private final LinearizableReads reads;
     private final Proposer proposer;
     private final BackgroundTasks backgroundTasks;
@@ -53,6 +60,8 @@ final class ApplyEffects implements Applier.Effects {
             long memberId,
             StateMachine machine,
             Supplier<Status> status,
+            BooleanSupplier hasBacklog,
+            List<Member> remotes,
             LinearizableReads reads,
             Proposer proposer,
             BackgroundTasks backgroundTasks,
@@ -64,6 +73,8 @@ final class ApplyEffects implements Applier.Effects {
         this.memberId = memberId;
         this.machine = machine;
         this.status = status;
+        this.hasBacklog = hasBacklog;
+        this.remotes = remotes;
         this.reads = reads;
         this.proposer = proposer;
         this.backgroundTasks = backgroundTasks;
@@ -74,8 +85,8 @@ final class ApplyEffects implements Applier.Effects {
     @Override
     public void applied(long index) {
         var applied = new RaftLoop.Input.Applied(index);
-        if (status.get().leader() == 0) {
-            loops.raft(applied); // wake the raft loop: it may campaign now
+        if (status.get().leader() == 0 || hasBacklog.getAsBoolean()) {
+            loops.raft(applied); // wake the raft loop: it may campaign now, or deliver more entries
         } else {
             loops.raftWithoutWakeup(applied);
         }
@@ -177,6 +188,10 @@ final class ApplyEffects implements Applier.Effects {
     @Override
     public void installing() {
         nodeMetrics.installing(true);
+        if (!remotes.isEmpty() && machine.members().now().members().isEmpty()) {
+            // A new member needs streams now, or the leader's entries arrive as unordered requests until it is done.
+            transport.members(new Membership(remotes, Set.of(), null));
+        }
     }
 
     @Override

@@ -41,12 +41,15 @@ import dev.cetera.node.raft.RaftLogger;
 import dev.cetera.node.raft.RaftLoop;
 import dev.cetera.node.raft.RequestIdGenerator;
 import dev.cetera.node.raft.TimeoutClassifier;
+import dev.cetera.node.raft.WalReader;
 import dev.cetera.node.raft.WalWriter;
 import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.snapshot.ReplayProgress;
+import dev.cetera.node.snapshot.WalHistoryFile;
+import dev.cetera.node.snapshot.WalRetention;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
@@ -77,7 +80,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A member's four loops, wired together but without threads. The owner either starts the loops and a clock
+/// A member's five loops, wired together but without threads. The owner either starts the loops and a clock
 /// ([dev.cetera.node.runtime.MemberRuntime]) or steps them in an order of its choice (the simulator). Time-driven work
 /// runs only through [#tick] and the other periodic methods.
 ///
@@ -85,10 +88,6 @@ import org.jspecify.annotations.Nullable;
 public final class Engine implements RaftReceiver {
     /// The limit on a leader's uncommitted entries. Bounds the memory of a partitioned leader until it steps down.
     private static final long MAX_UNCOMMITTED_BYTES = HeapPlan.CURRENT.bytes(Budget.UNCOMMITTED_ENTRIES);
-
-    /// The size of committed but unapplied entries above which appends from the leader are dropped. The leader
-    /// keeps committing while this member installs a snapshot of several gigabytes.
-    private static final long MAX_UNAPPLIED_BYTES = HeapPlan.CURRENT.bytes(Budget.UNAPPLIED_ENTRIES);
 
     /// The maximum gap between the commit index and the applied index before requests are rejected. Like etcd's
     /// 5,000, it corresponds to about a third of a second of applying, so a brief CPU shortage rejects nothing.
@@ -130,6 +129,8 @@ public final class Engine implements RaftReceiver {
     private final PendingSnapshots pendingSnapshots = new PendingSnapshots();
     private final HandoverReadiness readiness = new HandoverReadiness();
     private final WalEffects walEffects;
+    private final WalRetention walRetention;
+    private final LogRetention logRetention;
     private final ReceivedDatabases received;
     private final CatchUpProgress catchUp;
     private final ReplayProgress replayProgress;
@@ -159,7 +160,8 @@ public final class Engine implements RaftReceiver {
         RAFT,
         WAL,
         APPLY,
-        BOLT
+        BOLT,
+        WAL_READ
     }
 
     /// Opens the data directory and creates the engine. The loops are not started.
@@ -199,13 +201,25 @@ public final class Engine implements RaftReceiver {
         this.backendShare = new HeapShare(
                 Math.min(maxPendingBytes, HeapPlan.CURRENT.guaranteedBytes(Budget.BACKEND_CHANGES)), maxPendingBytes);
         this.applyBackpressure = new ApplyBackpressure(this::isApplyMemoryFull, time);
+        var snapshot = result.recovered().snapshot();
+        var history = new WalHistoryFile(result.disk(), config.memberDir(), snapshot.index(), readiness::requiredIndex);
+        this.walRetention = new WalRetention(
+                wal,
+                result.disk(),
+                config,
+                environment.logLimits(),
+                history,
+                machine.backend()::size,
+                this::unappliedBytes,
+                time);
+        this.logRetention = new LogRetention(environment.logLimits(), pendingSnapshots, walRetention, time);
         this.inboundFilter = new InboundMessageFilter(
                 memberId,
                 members::now,
                 environment.sizes().arrivingBytes(),
                 environment.logLimits().unwrittenBytes(),
-                MAX_UNAPPLIED_BYTES,
-                this::backendIsBehind);
+                walRetention::maxUnappliedBytes,
+                this::appendMustWait);
         this.reads = new LinearizableReads(environment.reading(), nodeMetrics);
         this.peerReleases = new PeerReleases(
                 memberId,
@@ -244,9 +258,8 @@ public final class Engine implements RaftReceiver {
         this.replayProgress =
                 new ReplayProgress(catchUp, result.recovered().snapshot().index());
         this.initialTickAdvance = new InitialTickAdvance(memberId, config, time.nanos());
-        this.raft = raft(result.recovered(), environment);
+        this.raft = raft(result.recovered(), history, environment);
         this.applier = applier(result, environment.logLimits());
-        var snapshot = result.recovered().snapshot();
         this.walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
         this.walWriter = new WalWriter(
                 wal,
@@ -265,7 +278,9 @@ public final class Engine implements RaftReceiver {
                 this::backendProgress,
                 () -> loops.raft(new RaftLoop.Input.StepDown()),
                 time.nanos());
-        loops.connect(raft, walWriter, applier, committer);
+        var walReader = new WalReader(
+                wal.reader(), walEffects.newestSnapshot(), history.floorAtStart(), loops::raft, loops::walRead, time);
+        loops.connect(raft, walWriter, applier, committer, walReader);
         followRelease(release.get());
         release.onChange(this::followRelease);
         begin(result);
@@ -280,7 +295,7 @@ public final class Engine implements RaftReceiver {
         return slowCallNanos;
     }
 
-    private RaftLoop raft(RecoveredState recovered, NodeEnvironment environment) {
+    private RaftLoop raft(RecoveredState recovered, WalHistoryFile history, NodeEnvironment environment) {
         var raftConfig = RaftConfig.defaults(memberId, environment.seed())
                 .withTicks(config.electionTicks(), 1)
                 .withPreVote(config.clustering().preVote())
@@ -288,14 +303,19 @@ public final class Engine implements RaftReceiver {
                         environment.logLimits().appendBytes(),
                         environment.sizes().inflightAppends(),
                         MAX_UNCOMMITTED_BYTES);
+        var started = new Raft(raftConfig, recovered);
+        if (walRetention.servesPeers()
+                && history.floorAtStart() < recovered.snapshot().index()) {
+            started.expectOlderEntries();
+        }
         return new RaftLoop(
-                new Raft(raftConfig, recovered),
+                started,
                 new RaftEffects(
                         loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, nodeMetrics),
                 inboundFilter,
                 this::writesMustWait,
                 reads,
-                new LogRetention(environment.logLimits(), pendingSnapshots, time),
+                logRetention,
                 ids,
                 time,
                 config,
@@ -314,6 +334,8 @@ public final class Engine implements RaftReceiver {
                         memberId,
                         machine,
                         this::status,
+                        inboundFilter::hasBacklog,
+                        result.remotes(),
                         reads,
                         proposer,
                         backgroundTasks,
@@ -339,6 +361,7 @@ public final class Engine implements RaftReceiver {
                 result.snapshots(),
                 received,
                 wal,
+                walRetention,
                 config,
                 environment.sizes().compactingNanos(),
                 time,
@@ -529,7 +552,7 @@ public final class Engine implements RaftReceiver {
         return applier.appliedIndex();
     }
 
-    /// Returns the first index of the in-memory raft log, as of the end of the raft loop's last batch.
+    /// Returns the first index of the raft log, in memory or in the WAL, as of the end of the raft loop's last batch.
     public long firstIndex() {
         return raft.firstIndex();
     }
@@ -537,6 +560,22 @@ public final class Engine implements RaftReceiver {
     /// Returns whether this process has published its attributes, and may therefore serve clients.
     public boolean isPublished() {
         return backgroundTasks.isPublished();
+    }
+
+    /// Returns the first index of the raft log in memory, as of the end of the raft loop's last batch.
+    public long firstIndexInMemory() {
+        return raft.firstIndexInMemory();
+    }
+
+    private long unappliedBytes() {
+        return inboundFilter.unappliedBytes();
+    }
+
+    /// Returns whether an append is dropped, which slows the cluster down to the pace of the backend. A member that
+    /// catches up keeps its backend busy, and must still store what an etcd leader soon discards.
+    private boolean appendMustWait(dev.cetera.raft.Message.Append append) {
+        boolean catchingUp = inboundFilter.hasBacklog() || append.commit() > append.lastIndex();
+        return backendIsBehind() && (isDiskFull() || !catchingUp);
     }
 
     /// Returns whether writes are rejected at once. While the backend is behind but has disk space, they are delayed.
@@ -737,6 +776,11 @@ public final class Engine implements RaftReceiver {
     }
 
     @Override
+    public boolean isCongested() {
+        return inboundFilter.isCongested();
+    }
+
+    @Override
     public void unreachable(long member) {
         loops.raft(new RaftLoop.Input.Unreachable(member));
     }
@@ -863,6 +907,11 @@ public final class Engine implements RaftReceiver {
         backgroundTasks.sweep(now);
         var _ = peerReleases.refresh();
         resumeApplying();
+        for (var member : membership().members()) {
+            if (member.id() != memberId && !transport.receivesFrom(member.id())) {
+                logRetention.peerAbsent();
+            }
+        }
         if (walWriter.hasBufferedState()) {
             loops.wal(new WalWriter.Task.Flush());
         }

@@ -4,16 +4,18 @@ import dev.cetera.loop.Loop;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.raft.RaftLoop;
+import dev.cetera.node.raft.WalReader;
 import dev.cetera.node.raft.WalWriter;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The four loops of a member. Each may enqueue work for any other. Thread-safe.
+/// The five loops of a member. Each may enqueue work for any other. Thread-safe.
 final class Loops {
     private final Loop<RaftLoop.Input> raft;
     private final Loop<WalWriter.Task> wal;
     private final Loop<Applier.Task> apply;
     private final Loop<Committer.Task> bolt;
+    private final Loop<WalReader.Task> walRead;
 
     /// Creates the loops.
     ///
@@ -23,14 +25,16 @@ final class Loops {
         wal = new Loop<>("wal", fatal);
         apply = new Loop<>("apply", fatal);
         bolt = new Loop<>("bolt", fatal);
+        walRead = new Loop<>("wal-read", fatal);
     }
 
     /// Sets the handler of each loop. Called once, before the loops run.
-    void connect(RaftLoop raftLoop, WalWriter walWriter, Applier applier, Committer committer) {
+    void connect(RaftLoop raftLoop, WalWriter walWriter, Applier applier, Committer committer, WalReader walReader) {
         raft.does(raftLoop);
         wal.does(walWriter);
         apply.does(applier);
         bolt.does(committer);
+        walRead.does(walReader);
     }
 
     void raft(RaftLoop.Input input) {
@@ -55,9 +59,13 @@ final class Loops {
         bolt.offer(task);
     }
 
+    void walRead(WalReader.Task task) {
+        walRead.offer(task);
+    }
+
     /// Returns the loops in the order in which a request passes through them.
     List<Loop<?>> all() {
-        return List.of(raft, wal, apply, bolt);
+        return List.of(raft, wal, apply, bolt, walRead);
     }
 
     boolean turn(Engine.Stage stage) throws Exception {
@@ -66,6 +74,7 @@ final class Loops {
             case WAL -> wal.turn();
             case APPLY -> apply.turn();
             case BOLT -> bolt.turn();
+            case WAL_READ -> walRead.turn();
         };
     }
 }

@@ -8,6 +8,7 @@ import dev.cetera.node.raft.LeaderTransfers;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.raft.RaftLoop;
 import dev.cetera.node.raft.TimeoutClassifier;
+import dev.cetera.node.raft.WalReader;
 import dev.cetera.node.raft.WalWriter;
 import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
@@ -78,6 +79,11 @@ final class RaftEffects implements RaftLoop.Effects {
     @Override
     public void apply(List<Entry> entries) {
         loops.apply(new Applier.Task.Committed(entries));
+    }
+
+    @Override
+    public void read(WalReader.Task task) {
+        loops.walRead(task);
     }
 
     @Override

@@ -150,7 +150,7 @@ public final class Joiner {
     /// Returns whether a crash interrupted the creation of this ID's WAL. Such a WAL has no vote and no term.
     private static boolean isUnfinished(Disk disk, MemberConfig config, long id) throws IOException {
         try {
-            var log = Wal.read(disk, config.logDir(), Wal.SnapshotMark.NONE);
+            var log = Wal.readUncommitted(disk, config.logDir(), Wal.SnapshotMark.NONE);
             return log.metadata().nodeId() == id && log.hardState().equals(HardState.NONE);
         } catch (IOException _) {
             return false; // the start reports it

@@ -11,7 +11,8 @@ import dev.cetera.wal.Wal;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +39,8 @@ public final class InboundMessageFilter {
     private final Supplier<Membership> members;
     private final long mostOtherBytes;
     private final long mostUnwritten;
-    private final long mostUnapplied;
-    private final BooleanSupplier backendIsBehind;
+    private final LongSupplier mostUnapplied;
+    private final Predicate<Message.Append> backendIsBehind;
     private final AtomicInteger proposals = new AtomicInteger();
     private final AtomicInteger others = new AtomicInteger();
     private final AtomicLong proposalBytes = new AtomicLong();
@@ -51,6 +52,9 @@ public final class InboundMessageFilter {
     /// The size of the committed entries that are queued for the applier but not yet applied.
     private final AtomicLong unapplied = new AtomicLong();
 
+    /// The size of the committed entries that stay in the log until the applier has capacity for them.
+    private volatile long backlog;
+
     private final AtomicLong refused = new AtomicLong();
     private final Deduplicator loggedReasons = new Deduplicator(MAX_LOGGED_REASONS);
 
@@ -58,15 +62,15 @@ public final class InboundMessageFilter {
     ///
     /// @param mostOtherBytes see [NodeLimits#arrivingBytes]
     /// @param mostUnwritten see [dev.cetera.node.spi.LogLimits#unwrittenBytes]
-    /// @param mostUnapplied the size of unapplied entries above which appends from the leader are dropped
-    /// @param backendIsBehind returns whether too many changes wait for the backend or the key index
+    /// @param mostUnapplied returns the size of unapplied entries above which appends from the leader are dropped
+    /// @param backendIsBehind returns whether an append must wait for the backend or the key index
     public InboundMessageFilter(
             long memberId,
             Supplier<Membership> members,
             long mostOtherBytes,
             long mostUnwritten,
-            long mostUnapplied,
-            BooleanSupplier backendIsBehind) {
+            LongSupplier mostUnapplied,
+            Predicate<Message.Append> backendIsBehind) {
         this.memberId = memberId;
         this.members = members;
         this.mostOtherBytes = mostOtherBytes;
@@ -87,10 +91,13 @@ public final class InboundMessageFilter {
         if (hasEntries && unwritten.get() > mostUnwritten) {
             return false;
         }
-        if (hasEntries && unapplied.get() > mostUnapplied && !beginsTerm(message)) {
+        if (hasEntries && unappliedBytes() > mostUnapplied.getAsLong() && !beginsTerm(message)) {
             return false;
         }
-        if (hasEntries && !beginsTerm(message) && backendIsBehind.getAsBoolean()) {
+        if (hasEntries && hasBacklog() && isStepAsideProbe(message)) {
+            return false;
+        }
+        if (hasEntries && !beginsTerm(message) && backendIsBehind.test((Message.Append) message)) {
             return false;
         }
         boolean isProposal = message instanceof Message.Propose;
@@ -112,11 +119,24 @@ public final class InboundMessageFilter {
         return true;
     }
 
+    /// Returns whether the entries that are not yet durable take half of the space for them.
+    public boolean isCongested() {
+        return otherBytes.get() + unwritten.get() > Math.min(mostOtherBytes, mostUnwritten) / 2;
+    }
+
     /// Returns whether an append carries the first entry of a term. Without that entry a new leader cannot commit,
     /// and linearizable reads block.
     private static boolean beginsTerm(Message message) {
         return message instanceof Message.Append append
                 && append.entries().getLast().term() != append.prevTerm();
+    }
+
+    /// Returns whether an append carries only the empty entry with which a stalled leader looks for a successor.
+    private static boolean isStepAsideProbe(Message message) {
+        return message instanceof Message.Append append
+                && append.entries().size() == 1
+                && append.entries().getFirst().data().length == 0
+                && !beginsTerm(message);
     }
 
     public void release(Message message) {
@@ -142,6 +162,20 @@ public final class InboundMessageFilter {
     /// Records that entries were applied.
     void applied(List<Entry> entries) {
         unapplied.addAndGet(-bytes(entries));
+    }
+
+    /// Returns the size of the entries that are queued for the applier.
+    long applyingBytes() {
+        return unapplied.get();
+    }
+
+    void setBacklog(long bytes) {
+        backlog = bytes;
+    }
+
+    /// Returns whether committed entries wait in the log, because the applier is far behind.
+    public boolean hasBacklog() {
+        return backlog > 0;
     }
 
     /// Counts an invalid message and logs the first of each kind.
@@ -173,9 +207,9 @@ public final class InboundMessageFilter {
         return unwritten.get();
     }
 
-    /// Returns the size of the committed entries that are not yet applied.
+    /// Returns the size of the committed entries that are not yet applied, in memory or in the WAL.
     public long unappliedBytes() {
-        return unapplied.get();
+        return unapplied.get() + backlog;
     }
 
     private @Nullable String rejectionReason(Message message) {

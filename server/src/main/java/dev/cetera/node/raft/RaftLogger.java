@@ -2,6 +2,7 @@ package dev.cetera.node.raft;
 
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
+import dev.cetera.raft.Fetch;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
@@ -70,5 +71,10 @@ public final class RaftLogger {
             case CANDIDATE -> "candidate";
             case LEADER -> "leader";
         };
+    }
+
+    static void fetchFailed(Fetch fetch, String cause) {
+        LOG.warning("failed to read entry " + fetch.from() + " from the WAL (" + cause + "); member "
+                + MemberId.text(fetch.peer()) + " gets a snapshot instead");
     }
 }

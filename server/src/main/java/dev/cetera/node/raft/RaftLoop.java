@@ -12,6 +12,8 @@ import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
+import dev.cetera.raft.Fetch;
+import dev.cetera.raft.LogOutline;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Persisted;
 import dev.cetera.raft.ProposalResult;
@@ -26,11 +28,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Feeds events to the raft state machine and carries out its output. It never touches the disk, so ticks continue
 /// while a sync is stalled.
 ///
-/// Confined to the "raft" loop, except [#status], [#firstIndex], [#uncommittedBytes], [#confState] and [#leadsAlone].
+/// Confined to the "raft" loop, except the methods that return the state as of the last batch, and [#leadsAlone].
 public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// An event for the raft state machine.
     public sealed interface Input {
@@ -80,6 +83,13 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         record Durable(Persisted receipt) implements Input {}
 
+        record Fetched(Fetch fetch, List<Entry> entries) implements Input {}
+
+        record FetchFailed(Fetch fetch, IOException cause) implements Input {}
+
+        /// The entries in the WAL before the snapshot from which the member started, or null if there are none.
+        record Scanned(@Nullable LogOutline older) implements Input {}
+
         record Applied(long index) implements Input {}
 
         record ConfChanged(ConfChange change) implements Input {}
@@ -107,6 +117,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         void write(Ready.Write write);
 
         void apply(List<Entry> entries);
+
+        void read(WalReader.Task task);
 
         /// Reports what happens to the database that arrived with the snapshot at `index`.
         void settled(long index, ReceivedDatabases.Disposition disposition);
@@ -140,6 +152,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final boolean fastForward;
 
     private boolean loggedSingleNode;
+    private boolean scanRequested;
     private final int electionTicks;
     private final long requestNanos;
     private final LostProposalDetector lostProposals = new LostProposalDetector();
@@ -162,6 +175,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private volatile ConfState confState;
     private volatile boolean leadsAlone;
     private volatile long firstIndex;
+    private volatile long firstIndexInMemory;
     private volatile long uncommittedBytes;
 
     /// The commit index when this leader became the only member; former members may have applied and acknowledged
@@ -207,9 +221,14 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         return status;
     }
 
-    /// Returns the first index of the in-memory log as of the end of the last batch.
+    /// Returns the first index of the log, in memory or in the WAL, as of the end of the last batch.
     public long firstIndex() {
         return firstIndex;
+    }
+
+    /// Returns the first index in memory as of the end of the last batch.
+    public long firstIndexInMemory() {
+        return firstIndexInMemory;
     }
 
     /// Returns the size of the uncommitted data that this member appended as leader, as of the end of the last batch.
@@ -248,15 +267,25 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         publish();
         submitDeferred();
         requestReadIndexes();
-        while (raft.hasReady()) {
+        while (hasReady()) {
             handleReady(raft.ready());
             publish();
             submitDeferred();
             requestReadIndexes();
         }
+        inboundFilter.setBacklog(raft.backlogBytes());
+        if (!scanRequested && raft.needsOlderEntries()) {
+            scanRequested = true;
+            effects.read(new WalReader.Task.StartScan());
+        }
     }
 
-    private void step(Input input) {
+    private boolean hasReady() {
+        raft.pauseApply(retention.isApplierFull(inboundFilter.applyingBytes()));
+        return raft.hasReady();
+    }
+
+    private void step(Input input) throws IOException {
         switch (input) {
             case Input.Tick(int counts, var taken) -> {
                 taken.run();
@@ -287,6 +316,13 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             case Input.Transfer(long target) -> raft.transferLeader(target);
             case Input.StepDown() -> raft.stepAside();
             case Input.Durable(var receipt) -> durable(receipt);
+            case Input.Fetched(var fetch, var entries) -> {
+                if (!raft.fetched(fetch, entries)) {
+                    RaftLogger.fetchFailed(fetch, "it holds entries of another term");
+                }
+            }
+            case Input.FetchFailed(var fetch, var cause) -> fetchFailed(fetch, cause);
+            case Input.Scanned(var older) -> raft.addOlderEntries(older);
             case Input.Applied(long index) -> applied(index);
             case Input.ConfChanged(var change) -> raft.confChanged(change);
             case Input.ReadRound _, Input.Flushed _ -> {}
@@ -300,6 +336,16 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         raft.persisted(receipt);
         while (!writes.isEmpty() && writes.element().done().sequence() <= receipt.sequence()) {
             inboundFilter.written(writes.remove().entries());
+        }
+    }
+
+    /// Stops the member if it cannot read entries that it has yet to apply.
+    private void fetchFailed(Fetch fetch, IOException cause) throws IOException {
+        if (!raft.fetchFailed(fetch)) {
+            throw cause;
+        }
+        if (fetch.peer() != Fetch.FOR_APPLY) {
+            RaftLogger.fetchFailed(fetch, String.valueOf(cause.getMessage()));
         }
     }
 
@@ -455,6 +501,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             inboundFilter.applying(ready.apply());
             effects.apply(ready.apply());
         }
+        for (var fetch : ready.fetches()) {
+            effects.read(new WalReader.Task.Read(fetch));
+        }
         for (var read : ready.reads()) {
             reads.confirm(read.requestId(), read.index());
         }
@@ -506,6 +555,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         leadsAlone = now.applied() >= soleMemberCommitIndex && raft.termAt(now.applied()) == now.term();
         confState = raft.confState();
         firstIndex = raft.firstIndex();
+        firstIndexInMemory = raft.firstIndexInMemory();
         uncommittedBytes = raft.uncommittedBytes();
         status = now;
         if (now.role() == before.role() && now.term() == before.term() && now.leader() == before.leader()) {

@@ -25,6 +25,11 @@ public interface RaftReceiver {
     /// loss.
     boolean receive(Message message);
 
+    /// Returns whether so many entries wait for the WAL that further appends will soon be dropped.
+    default boolean isCongested() {
+        return false;
+    }
+
     /// Reports that `member` is unreachable or that a message to it was lost.
     void unreachable(long member);
 

@@ -30,6 +30,11 @@ import org.jspecify.annotations.Nullable;
 final class StreamReader {
     private static final int MAX_ERROR_BODY = 4096;
 
+    private static final long PAUSE_POLL_NANOS = 1_000_000;
+
+    /// A pause lasts at most this fraction of the time after which either side gives up the connection.
+    private static final int PAUSE_DIVISOR = 4;
+
     private final long peer;
     private final StreamType kind;
     private final PeerStatus status;
@@ -111,6 +116,9 @@ final class StreamReader {
         private String clusterId = "";
         private final StringBuilder errorBody = new StringBuilder();
         private boolean finished;
+
+        /// Whether a pause has expired, and the member has been congested ever since.
+        private boolean pauseExpired;
 
         Attempt(@Nullable PeerUrl url, long startNanos) {
             this.url = url;
@@ -207,6 +215,36 @@ final class StreamReader {
                 reader.read(bytes, this::deliver);
             } catch (MalformedException malformed) {
                 end("read", String.valueOf(malformed.getMessage()));
+            }
+            if (kind == StreamType.APPEND && channel != null) {
+                pauseIfCongested(channel);
+            }
+        }
+
+        /// Stops reading appends while the WAL is behind. After one dropped append, all others in flight are rejected
+        /// and sent again, and etcd sends up to 512 MiB at once. Heartbeats use the other stream.
+        private void pauseIfCongested(Channel stream) {
+            if (!peerContext.inbound().isCongested()) {
+                pauseExpired = false;
+            } else if (!pauseExpired && stream.config().isAutoRead()) {
+                stream.config().setAutoRead(false);
+                resumeLater(stream, System.nanoTime() + peerContext.options().silenceNanos() / PAUSE_DIVISOR);
+            }
+        }
+
+        private void resumeLater(Channel stream, long deadlineNanos) {
+            var _ = loop.schedule(() -> resume(stream, deadlineNanos), PAUSE_POLL_NANOS, TimeUnit.NANOSECONDS);
+        }
+
+        private void resume(Channel stream, long deadlineNanos) {
+            if (finished) {
+                return;
+            }
+            pauseExpired = System.nanoTime() - deadlineNanos >= 0;
+            if (pauseExpired || !peerContext.inbound().isCongested()) {
+                stream.config().setAutoRead(true);
+            } else {
+                resumeLater(stream, deadlineNanos);
             }
         }
 

@@ -4,16 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.config.Settings;
+import dev.cetera.disk.FakeDisk;
 import dev.cetera.node.StartException;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
+import dev.cetera.raft.LogOutline;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Version;
+import dev.cetera.wal.Wal;
+import dev.cetera.wal.WalOptions;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -43,16 +48,22 @@ final class V2DeprecationTest {
         var _ = store.set(key, "v");
         var words = request.split(" ", -1);
         var data = V2Store.request(7, words[0]).setPath(words[1]).build().toByteArray();
-        var log = new RecoveredState(
-                new HardState(1, 0, 1), SnapshotMeta.NONE, List.of(new Entry(1, 1, EntryType.NORMAL, data)), 0);
+        var state = new HardState(1, 0, 1);
+        var entry = new Entry(1, 1, EntryType.NORMAL, data);
+        var evicted = new LogOutline(0, 0);
+        evicted.append(entry);
+        var log = new RecoveredState(state, SnapshotMeta.NONE, evicted, List.of(), 0);
         var outcome = "starts";
-        try {
+        try (var wal = Wal.create(new FakeDisk(1), Path.of("/wal"), new Wal.Metadata(1, 2), new WalOptions(1024))) {
+            wal.append(state, List.of(entry));
+            wal.sync();
             new V2Deprecation(Settings.DEFAULTS.with("v2-deprecation", stage))
                     .check(
                             Objects.requireNonNull(Version.parse(release)),
                             new Snapshot(SnapshotMeta.NONE, store.save()),
                             store.hasUserKeys(),
-                            log);
+                            log,
+                            wal.reader());
         } catch (StartException refused) {
             outcome = String.valueOf(refused.getMessage()).replace("detected disallowed ", "");
         }

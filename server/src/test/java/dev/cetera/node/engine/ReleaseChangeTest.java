@@ -18,6 +18,7 @@ import dev.cetera.entry.EntryPayload;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.InMemoryCluster.One;
 import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.snapshot.WalHistoryFile;
 import dev.cetera.raft.Message;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
@@ -112,6 +113,29 @@ class ReleaseChangeTest {
                     .forEach(to -> pairs.add(Arguments.of(from.shortText(), to.shortText())));
         }
         return pairs;
+    }
+
+    @Test
+    void entriesOfTheOldReleaseAreNotServedFromTheWal() throws Exception {
+        try (var cluster = started("3.5", ONE)) {
+            var one = cluster.leader();
+            one.stop();
+            one.logLimits = one.logLimits.withWalBytes(1 << 20).withSnapshotBytes(1_000);
+            one.start();
+            cluster.untilLed();
+            long before = one.engine().appliedIndex();
+            change(cluster, "3.4");
+            for (int i = 0; i < 20; i++) {
+                one.put("key", "x".repeat(1_000));
+                cluster.settle();
+            }
+            long first = one.engine().firstIndex();
+            assertThat(first).isGreaterThan(before + 1).isLessThan(one.engine().firstIndexInMemory());
+
+            var history = new WalHistoryFile(
+                    one.disk, one.config.memberDir(), one.engine().appliedIndex(), () -> 0);
+            assertThat(history.floorAtStart()).as("after a restart").isEqualTo(first - 1);
+        }
     }
 
     @ParameterizedTest

@@ -21,7 +21,7 @@ class SnapshotTest {
                     .withSnapshotCount(20)
                     .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")
                     .config(one.name, one.peerUrl);
-            one.logLimits = new LogLimits(10, 1 << 20, 1 << 20, 40_000, 1 << 20, 1 << 20, Long.MAX_VALUE);
+            one.logLimits = LogLimits.DEFAULTS.withCatchUpEntries(10).withMemoryBytes(40_000);
             one.start();
         }
         cluster.untilLed();
@@ -204,8 +204,9 @@ class SnapshotTest {
     }
 
     @Test
-    void aLogThatGrowsTooLargeIsNotHeldBack() throws Exception {
+    void entriesBeyondTheMemoryLimitFollowASnapshotFromTheWal() throws Exception {
         try (var cluster = oneFarBehind()) {
+            var behind = behind(cluster);
             cluster.databasesHeld = true;
             cluster.heal();
             cluster.pass(1_000);
@@ -215,7 +216,11 @@ class SnapshotTest {
                 leader.put("big", "x".repeat(1_000));
                 cluster.settle();
             }
-            assertThat(leader.engine().firstIndex()).isGreaterThan(first + 30);
+            assertThat(leader.engine().firstIndexInMemory()).isGreaterThan(first + 30);
+            cluster.databasesHeld = false;
+            cluster.pass(1_000);
+            assertThat(behind.versionOf("big")).isEqualTo(60);
+            assertThat(cluster.databasesDelivered).isEqualTo(1);
         }
     }
 
@@ -223,7 +228,8 @@ class SnapshotTest {
     void largeEntriesBringASnapshotEarlierAndFewerOfThemStay() throws Exception {
         try (var cluster = new InMemoryCluster("a")) {
             var one = cluster.one("a");
-            one.logLimits = new LogLimits(1_000, 5_000, 20_000, 1_000_000, 1 << 20, 1 << 20, Long.MAX_VALUE);
+            one.logLimits =
+                    new LogLimits(1_000, 5_000, 20_000, 1_000_000, 1 << 20, 1 << 20, Long.MAX_VALUE, 1 << 20, 0);
             one.start();
             cluster.pass(1_000);
             long before = one.engine().status().lastIndex();

@@ -22,8 +22,8 @@ class InboundMessageFilterTest {
             () -> new Membership(List.of(), Set.of(9L), null),
             NodeLimits.MAX_INBOUND_BYTES,
             1_000,
-            2_000,
-            backendIsBehind::get);
+            () -> 2_000,
+            _ -> backendIsBehind.get());
 
     private static Message heartbeat(long from) {
         return new Message.Heartbeat(1, from, 1, 0, Message.NO_CONTEXT);
@@ -159,5 +159,17 @@ class InboundMessageFilterTest {
         assertThat(inboundFilter.admit(
                         new Message.Propose(1, 1, List.of(new Message.Payload(EntryType.NORMAL, new byte[1])))))
                 .isTrue();
+    }
+
+    @Test
+    void congestionIsReportedBeforeAppendsAreDropped() {
+        var append = (Message.Append) append(600);
+        assertThat(inboundFilter.admit(append)).isTrue();
+        assertThat(inboundFilter.isCongested()).isTrue();
+        inboundFilter.release(append);
+        inboundFilter.writing(append.entries());
+        assertThat(inboundFilter.isCongested()).isTrue();
+        inboundFilter.written(append.entries());
+        assertThat(inboundFilter.isCongested()).isFalse();
     }
 }

@@ -27,6 +27,7 @@ final class FakeRaftReceiver implements RaftReceiver {
     private final long clusterId;
     volatile Membership membership = new Membership(List.of(), Set.of(), null);
     volatile boolean full;
+    volatile boolean congested;
     volatile @Nullable String badDatabase;
     volatile @Nullable CountDownLatch diskReady;
     final ConcurrentLinkedQueue<Message> received = new ConcurrentLinkedQueue<>();
@@ -64,6 +65,11 @@ final class FakeRaftReceiver implements RaftReceiver {
     @Override
     public long memberId() {
         return memberId;
+    }
+
+    @Override
+    public boolean isCongested() {
+        return congested;
     }
 
     @Override

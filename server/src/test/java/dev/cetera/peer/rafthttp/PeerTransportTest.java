@@ -90,6 +90,37 @@ final class PeerTransportTest {
         assertThat(one.inbound.timesUnreachable(2)).isZero();
     }
 
+    /// Sends a congested member one append, which pauses the stream, and then another and a heartbeat.
+    private void sendToCongested(TestMember two) {
+        var one = member(1);
+        one.start(one.asMember(), two.asMember());
+        two.start(one.asMember(), two.asMember());
+        awaitStreams(one, 2);
+        two.inbound.congested = true;
+        one.peers.send(List.of(append(2, 1, 3, 0, 1)));
+        await("the first append", SOON, () -> two.inbound.received.size() == 1);
+        one.peers.send(List.of(append(2, 1, 3, 1, 1)));
+        one.peers.send(List.of(new Message.Heartbeat(2, 1, 3, 0, Message.NO_CONTEXT)));
+        await("the heartbeat", SOON, () -> two.inbound.received.stream().anyMatch(Message.Heartbeat.class::isInstance));
+    }
+
+    @Test
+    void appendsWaitInTheStreamWhileTheMemberIsCongested() {
+        var two = member(
+                2, 0, options -> options.withSilenceNanos(Duration.ofHours(1).toNanos()));
+        sendToCongested(two);
+        assertThat(two.inbound.received).hasSize(2);
+        two.inbound.congested = false;
+        await("the second append", SOON, () -> two.inbound.received.size() == 3);
+    }
+
+    @Test
+    void aPauseOfTheStreamExpires() {
+        var two = member(2);
+        sendToCongested(two);
+        await("the second append", SOON, () -> two.inbound.received.size() == 3);
+    }
+
     /// Else the others would take a leader with many clients for one that is gone.
     @Test
     void messagesArriveHoweverBusyTheEventLoopsOfClientsAre() {
