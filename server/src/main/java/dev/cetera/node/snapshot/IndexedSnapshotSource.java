@@ -2,7 +2,6 @@ package dev.cetera.node.snapshot;
 
 import dev.cetera.index.OutgoingRuns;
 import dev.cetera.node.spi.ResumableSource;
-import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,20 +49,6 @@ public final class IndexedSnapshotSource implements ResumableSource {
         try {
             return file.readCopy(position, into, true);
         } catch (RuntimeException | Error failure) {
-            fatal.accept(failure);
-            throw failure;
-        }
-    }
-
-    @Override
-    public void verify() throws IOException {
-        try {
-            RecordCheck.verify(file);
-            var errors = file.check();
-            if (!errors.isEmpty()) {
-                throw file.corrupt(errors.getFirst());
-            }
-        } catch (IOException | RuntimeException | Error failure) {
             fatal.accept(failure);
             throw failure;
         }

@@ -13,8 +13,4 @@ public interface ResumableSource extends SnapshotSource {
 
     /// Reads from the concatenation of the parts, like [#read(ByteBuffer)].
     int readParts(long position, ByteBuffer into) throws IOException;
-
-    /// Verifies the database after a receiver has rejected it. Damage stops this member, which would otherwise send the
-    /// same bytes for ever.
-    void verify() throws IOException;
 }

@@ -60,7 +60,7 @@ final class RequestDispatcher {
         return switch (path) {
             case RequestFactory.POST_PATH -> new MessageExchange(context, peerContext, responder, request);
             case RequestFactory.SNAPSHOT_PATH ->
-                new SnapshotExchange(context, peerContext, responder, peerContext.inbound()::receiveSnapshot);
+                new SnapshotExchange(context, peerContext, responder, peerContext.inbound()::receiveSnapshot, 0);
             default -> resumable(request, path, peerContext);
         };
     }
@@ -71,13 +71,15 @@ final class RequestDispatcher {
         if (manifest == null || !offset.matches("[0-9]{1,18}")) {
             return responder.refuse(400, "malformed description of a snapshot transfer");
         }
+        long start = Long.parseLong(offset);
         return path.equals(RequestFactory.OFFSET_PATH)
                 ? new OffsetExchange(context, peerContext, responder, manifest)
                 : new SnapshotExchange(
                         context,
                         peerContext,
                         responder,
-                        message -> peerContext.inbound().resumeSnapshot(message, manifest, Long.parseLong(offset)));
+                        message -> peerContext.inbound().resumeSnapshot(message, manifest, start),
+                        start);
     }
 
     private Exchange stream(HttpRequest request, String path, PeerContext peerContext) {

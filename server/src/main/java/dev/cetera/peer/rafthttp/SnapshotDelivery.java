@@ -133,7 +133,9 @@ final class SnapshotDelivery {
         if (result.retry) {
             log("interrupted while sending", result.failure);
         } else if (result.failure != null && position == manifest.bytes()) {
-            source.verify();
+            // That protocol depends on no annotation, and stops this member if the damage is in its own file.
+            log("falling back to etcd's protocol for", result.failure);
+            return new Result(sendDatabase().failure, false);
         }
         return result;
     }

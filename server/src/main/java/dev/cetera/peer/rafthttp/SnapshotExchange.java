@@ -41,6 +41,7 @@ final class SnapshotExchange implements Exchange {
     private final PeerContext peerContext;
     private final Responder responder;
     private final SinkFactory sinks;
+    private final long offset;
     private final Channel channel;
     private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
     private final AtomicInteger queuedBytes = new AtomicInteger();
@@ -65,7 +66,12 @@ final class SnapshotExchange implements Exchange {
         record Aborted() implements Part {}
     }
 
-    SnapshotExchange(HandlerContext context, PeerContext peerContext, Responder responder, SinkFactory sinks) {
+    /// Creates an exchange.
+    ///
+    /// @param offset the number of bytes that earlier requests of this transfer have delivered
+    SnapshotExchange(
+            HandlerContext context, PeerContext peerContext, Responder responder, SinkFactory sinks, long offset) {
+        this.offset = offset;
         this.sinks = sinks;
         this.context = context;
         this.peerContext = peerContext;
@@ -220,7 +226,7 @@ final class SnapshotExchange implements Exchange {
             peerContext
                     .log()
                     .info("successfully received and saved database snapshot [" + description + ", db size: "
-                            + GoHumanize.bytes(bytes) + ", took: " + GoDuration.text(took) + "]");
+                            + GoHumanize.bytes(offset + bytes) + ", took: " + GoDuration.text(took) + "]");
         }
         end(failure, aborted);
     }

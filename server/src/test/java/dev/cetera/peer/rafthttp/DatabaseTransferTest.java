@@ -90,7 +90,6 @@ final class DatabaseTransferTest {
     /// A source whose resumable form has the same bytes.
     private static class Resumable extends Bytes implements ResumableSource {
         private final byte[] all;
-        volatile boolean verified;
 
         Resumable(byte[] bytes) {
             super(bytes, bytes.length);
@@ -107,11 +106,6 @@ final class DatabaseTransferTest {
             int length = (int) Math.min(into.remaining(), all.length - position);
             into.put(all, (int) position, length);
             return length == 0 ? -1 : length;
-        }
-
-        @Override
-        public void verify() {
-            verified = true;
         }
     }
 
@@ -150,9 +144,12 @@ final class DatabaseTransferTest {
     void aResumableTransferContinuesAfterABrokenConnection() {
         byte[] bytes = random(8 << 20);
         var source = new Resumable(bytes) {
+            private boolean broken;
+
             @Override
             public int readParts(long position, ByteBuffer into) {
-                if (position == 4 << 20 && two.inbound.offsets.size() <= 1) {
+                if (position == 4 << 20 && !broken) {
+                    broken = true;
                     await("bytes are stored", SOON, () -> two.inbound.databaseBytes.sum() > 0);
                     two.accepted.forEach(channel -> channel.close().syncUninterruptibly());
                 }
@@ -163,17 +160,16 @@ final class DatabaseTransferTest {
         assertDelivered(source, "2 arrived");
         assertThat(two.inbound.offsets).hasSize(2).last().isNotEqualTo(0L);
         assertThat(two.inbound.databases.peek()).isEqualTo(bytes);
-        assertThat(source.verified).isFalse();
     }
 
     @Test
-    void aSenderVerifiesADatabaseThatWasRejected() {
+    void aRejectedResumableTransferIsFollowedByOneInEtcdsProtocol() {
         two.inbound.badDatabase = "checksum mismatch";
         var source = new Resumable(random(1000));
         one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
         assertDelivered(source, "2 failed");
         assertThat(two.inbound.offsets).containsExactly(0L);
-        assertThat(source.verified).isTrue();
+        assertThat(two.inbound.snapshots).hasSize(2);
     }
 
     @ParameterizedTest
