@@ -25,8 +25,8 @@ public final class MutationsCommand implements Callable<Integer> {
 
     @Option(
             names = "--only",
-            description = "Run only the mutations in this area (historic, raft, log, bolt, store, index, transfer,"
-                    + " lease, auth, watch, node, autopilot) or whose name contains this text.",
+            description = "Run only the mutations in this area (historic, raft, log, catch-up, bolt, store, index,"
+                    + " transfer, lease, auth, watch, node, autopilot) or whose name contains this text.",
             paramLabel = "NAME")
     private @Nullable String only;
 
