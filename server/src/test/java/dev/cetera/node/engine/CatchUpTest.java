@@ -218,6 +218,34 @@ class CatchUpTest {
     }
 
     @Test
+    void aReadIsDiscardedIfThePeerNeedsOtherEntriesByThen() throws Exception {
+        var behind = stoppedDuringWrites(PLENTY);
+        var leader = cluster.leader();
+        behind.start();
+        // The first append is lost, and the read for the second one hangs.
+        cluster.weather = messages -> {
+            if (messages.getFirst() instanceof Message.Append append
+                    && !append.entries().isEmpty()) {
+                leader.stuck.add(Stage.WAL_READ);
+                return List.of();
+            }
+            return messages;
+        };
+        cluster.pass(500);
+        leader.engine().unreachable(behind.id());
+        cluster.pass(500);
+        cluster.weather = messages -> {
+            if (messages.getFirst() instanceof Message.Append append
+                    && !append.entries().isEmpty()) {
+                assertThat(append.entries().getFirst().index()).isEqualTo(append.prevIndex() + 1);
+            }
+            return messages;
+        };
+        leader.stuck.clear();
+        assertCatchesUp(behind, 0);
+    }
+
+    @Test
     void aFollowerStoresEntriesWhileItCannotApplyThem() throws Exception {
         var busy = start(PLENTY);
         busy.stuck.add(Stage.APPLY);
