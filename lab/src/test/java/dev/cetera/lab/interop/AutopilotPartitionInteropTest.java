@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,9 +39,13 @@ class AutopilotPartitionInteropTest {
     private final List<String> acknowledged = new ArrayList<>();
     private Namespaces network;
 
+    @BeforeEach
+    void createNetwork() throws Exception {
+        network = evidence.closing(new Namespaces(ALL.size()));
+    }
+
     @Test
     void aJoinAReplacementAndALeaveEndAfterAPartition() throws Exception {
-        network = evidence.closing(new Namespaces(ALL.size()));
         start(1, "m1");
         start(2, "m2");
         awaitVoters(List.of(1, 2));
