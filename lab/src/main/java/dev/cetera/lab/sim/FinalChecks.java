@@ -42,6 +42,10 @@ import org.jspecify.annotations.Nullable;
 /// satisfies all guarantees. Confined to the simulation thread.
 final class FinalChecks {
     private static final long HEALS_WITHIN = 60 * EventQueue.SECOND;
+
+    /// How long a follower keeps its WAL after its own start or a peer's.
+    private static final long WAL_RETAINED = 60 * EventQueue.SECOND;
+
     private static final long STEP = 200 * EventQueue.MILLISECOND;
 
     /// The tolerated clock drift, twice the simulated maximum.
@@ -174,7 +178,11 @@ final class FinalChecks {
     }
 
     void await(Wait wait) throws Exception {
-        long end = eventQueue.now() + HEALS_WITHIN;
+        await(wait, HEALS_WITHIN);
+    }
+
+    private void await(Wait wait, long timeout) throws Exception {
+        long end = eventQueue.now() + timeout;
         String why = wait.why();
         while (why != null && eventQueue.now() < end) {
             eventQueue.runUntil(eventQueue.now() + STEP);
@@ -361,6 +369,7 @@ final class FinalChecks {
         ReferenceLog.check(difference.isEmpty(), () -> "members differ: " + difference);
         for (var host : members()) {
             await(() -> leakedResources(host));
+            await(() -> oldSegments(host), WAL_RETAINED + HEALS_WITHIN);
             await(() -> host.indexChecks().leak(host.disk(), host.engine().machine()));
             IndexChecks.verify(host.engine().machine());
         }
@@ -483,9 +492,10 @@ final class FinalChecks {
                     + " of answers";
         }
         var inFlightCounts = host.engine().outstanding();
-        if (!inFlightCounts.equals(InFlightCounts.NOTHING)) {
-            return host + " still counts " + inFlightCounts;
-        }
+        return inFlightCounts.equals(InFlightCounts.NOTHING) ? null : host + " still counts " + inFlightCounts;
+    }
+
+    private static @Nullable String oldSegments(Host host) throws IOException {
         long segments = host.log().oldSegments();
         return segments > 1 ? host + " keeps " + segments + " segments of its log from before a snapshot" : null;
     }
