@@ -44,7 +44,11 @@ public final class IncomingTransfer implements Closeable {
         var file = disk.open(PartialTransfers.file(dir, manifest, part), OpenMode.CREATE);
         try {
             long position = offset - manifest.start(part);
-            file.truncate(position);
+            if (file.size() > position) {
+                // Otherwise a power loss could bring back the old size, which claims bytes that were discarded.
+                file.truncate(position);
+                file.sync();
+            }
             disk.syncDirectory(dir);
             return new IncomingTransfer(disk, dir, manifest, part, file, position);
         } catch (IOException | RuntimeException failed) {
