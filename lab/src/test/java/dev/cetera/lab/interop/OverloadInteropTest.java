@@ -53,8 +53,9 @@ class OverloadInteropTest {
 
     private final Program program = Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
 
-    private Cluster start(int size) throws Exception {
-        return evidence.closing(Cluster.of(evidence.directory(), size)).start(Collections.nCopies(size, program));
+    private Cluster start(int size, String... flags) throws Exception {
+        return evidence.closing(Cluster.of(evidence.directory(), size))
+                .start(Collections.nCopies(size, program.withFlags(flags)));
     }
 
     private static Status put(RawConnection connection, ByteString key, ByteString value) {
@@ -200,7 +201,8 @@ class OverloadInteropTest {
 
     @Test
     void aLeaseWithMoreKeysThanATransactionHoldsSurvivesASnapshotAndIsRevoked() throws Exception {
-        var cluster = start(3);
+        // A short log keeps the leader from sending entries from its WAL.
+        var cluster = start(3, "--snapshot-catchup-entries=10");
         var leader = cluster.leader();
         var writer = cluster.direct(cluster.others(leader).getFirst());
         var lagging = cluster.others(leader).getLast();
