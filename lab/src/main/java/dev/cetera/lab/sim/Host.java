@@ -571,6 +571,9 @@ final class Host implements SimChannel.Target {
     /// Stops the process and replaces its disk. The host can start again even if its member was removed.
     void replaceDisk(FakeDisk other) {
         disk = diskDecorator.apply(other);
+        if (capacity == Long.MAX_VALUE) {
+            liftCapacityLimit(); // a returning volume may have been full when it left
+        }
         gone = false;
         corruptFile = null;
         indexChecks = new IndexChecks(name, environment::indexEvent);
