@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -37,6 +38,24 @@ class ClosingTest {
         Await.await("all are repeated", SOON, () -> member.count("Range") >= 40);
         client.close();
         calls.forEach(ClosingTest::assertClosed);
+    }
+
+    @RepeatedTest(10)
+    void callsThatStartDuringCloseEnd() throws IOException {
+        var member = evidence.closing(new FakeMember(1));
+        var client = evidence.closing(Client.connect(member.endpoint()));
+        var writers = IntStream.range(0, 3)
+                .mapToObj(number -> CompletableFuture.runAsync(
+                        () -> {
+                            while (true) {
+                                client.kv().put("a", "b");
+                            }
+                        },
+                        task -> new Thread(task).start()))
+                .toList();
+        Await.await("writes are in flight", SOON, () -> member.count("Put") >= 10);
+        client.close();
+        writers.forEach(ClosingTest::assertClosed);
     }
 
     @Test

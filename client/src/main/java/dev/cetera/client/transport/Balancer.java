@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Selects connected endpoints round-robin. Thread-safe: the endpoint list is replaced atomically.
@@ -154,6 +155,10 @@ final class Balancer {
                 executor.execute(task);
             }
         }
+    }
+
+    boolean hasOpenCalls() {
+        return Stream.concat(endpoints.stream(), retired.stream()).anyMatch(Endpoint::hasOpenCalls);
     }
 
     boolean closed() {

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -149,13 +150,13 @@ final class ChannelFactory {
     }
 
     /// Stops the event loops, which closes the connections. Waits for that unless it is called on an event loop.
-    void close() {
+    void close(BooleanSupplier hasOpenCalls) {
         boolean onLoop = false;
         for (EventExecutor loop : loops) {
             onLoop |= loop.inEventLoop();
         }
         if (!onLoop) {
-            awaitChannels();
+            awaitChannels(hasOpenCalls);
         }
         var end = loops.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (!onLoop) {
@@ -163,12 +164,16 @@ final class ChannelFactory {
         }
     }
 
-    /// A channel shuts down asynchronously. If it is reconnecting when its event loop stops, gRPC logs a panic.
-    private void awaitChannels() {
+    /// A channel shuts down asynchronously. If it is reconnecting when its event loop stops, gRPC logs a panic. A call
+    /// can outlive its channel, and a message that it sends to a stopped event loop is never released.
+    private void awaitChannels(BooleanSupplier hasOpenCalls) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
         try {
             for (var channel : channels) {
                 var unused = channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+            while (hasOpenCalls.getAsBoolean() && deadline - System.nanoTime() > 0) {
+                Thread.sleep(1);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -200,6 +200,10 @@ final class Endpoint {
         openCalls.decrementAndGet();
     }
 
+    boolean hasOpenCalls() {
+        return openCalls.get() > 0;
+    }
+
     void heard() {
         awaitingResponse = false;
         lastResponseNanos = System.nanoTime();

@@ -328,7 +328,11 @@ public final class Transport {
         balancer.close();
         delayedTasks.forEach(task -> transportConfig.executor().execute(() -> runOnce(task)));
         namedEndpoints.values().forEach(Endpoint::close);
-        connector.close();
+        connector.close(this::hasOpenCalls);
+    }
+
+    private boolean hasOpenCalls() {
+        return balancer.hasOpenCalls() || namedEndpoints.values().stream().anyMatch(Endpoint::hasOpenCalls);
     }
 
     public boolean closed() {

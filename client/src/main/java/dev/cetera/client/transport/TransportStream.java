@@ -119,7 +119,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         } finally {
             sending.unlock();
         }
-        if (running != null) {
+        if (running != null && !finished.get()) {
             running.request(count);
         }
     }
@@ -208,6 +208,10 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         } catch (Throwable e) { // gRPC will not close the call, so the listener must be notified here
             chosen.callEnds(closing);
             finish(transport.closed() ? Failures.CLOSED : Failures.notHandedOver(e));
+            return;
+        }
+        if (transport.closed()) {
+            finish(Failures.CLOSED); // gRPC never closes a call that starts after its event loop has stopped
             return;
         }
         if (attempt == 1) {

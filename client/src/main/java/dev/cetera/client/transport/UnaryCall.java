@@ -216,6 +216,10 @@ final class UnaryCall<Q, A> {
             fail(transport.closed() ? Failures.CLOSED : Failures.notHandedOver(e));
             return;
         }
+        if (transport.closed()) {
+            fail(Failures.CLOSED); // gRPC never closes a call that starts after its event loop has stopped
+            return;
+        }
         handedOver = true;
         if (finished.get()) {
             started.cancel("context canceled", null); // canceled while it was being sent
