@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -271,6 +272,29 @@ public final class Member implements AutoCloseable {
     /// Suspends the process with SIGSTOP.
     public void freeze() throws IOException, InterruptedException {
         signal("STOP");
+        // One thread takes the signal and then stops the others, which serve requests until it has been scheduled.
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
+        while (hasRunningThread()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IOException(name + " did not stop within " + STOP_TIMEOUT);
+            }
+            Thread.sleep(1);
+        }
+    }
+
+    /// Returns false if the process has ended, and on a system without `/proc`.
+    private boolean hasRunningThread() {
+        var threads = Path.of("/proc/" + pid() + "/task").toFile().listFiles();
+        return threads != null && Arrays.stream(threads).anyMatch(thread -> isRunning(thread.toPath()));
+    }
+
+    private static boolean isRunning(Path thread) {
+        try {
+            var stat = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);
+            return "RSD".indexOf(stat.charAt(stat.lastIndexOf(')') + 2)) >= 0;
+        } catch (IOException _) {
+            return false; // it has ended
+        }
     }
 
     /// Resumes the process with SIGCONT after [#freeze].
