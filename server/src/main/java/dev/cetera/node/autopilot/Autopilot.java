@@ -44,6 +44,7 @@ public final class Autopilot {
     private final HashCheck hashCheck;
     private final HistoryRecorder recorder;
     private final Announcer announcer;
+    private final ClaimCollector claims;
     private final AtomicBoolean running = new AtomicBoolean();
     private final CompletableFuture<Void> promoted = new CompletableFuture<>();
 
@@ -66,6 +67,7 @@ public final class Autopilot {
         this.quota = new QuotaTask(engine, maintenance);
         this.recorder = new HistoryRecorder(engine, maintenance);
         this.announcer = new Announcer(engine);
+        this.claims = new ClaimCollector(engine, recorder);
         this.observer = new Observer(engine, quota::activity, recorder::history);
         this.joinRequests = new JoinRequests(engine, passwords);
         this.hashCheck = new HashCheck(engine, keyHashes);
@@ -125,6 +127,7 @@ public final class Autopilot {
         long now = engine.time().nanos();
         checkPromoted();
         recorder.tick(now);
+        claims.tick(now);
         announcer.tick(now, recorder.history());
         if (engine.status().leader() != 0) {
             quota.tick();

@@ -1,5 +1,6 @@
 package dev.cetera.node.autopilot;
 
+import dev.cetera.api.ceterapb.KnownMember;
 import dev.cetera.cluster.Member;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
@@ -10,16 +11,21 @@ import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Adds each member that this one sees to its [ClusterHistory], and stores that.
 ///
-/// [#tick] is confined to one thread, and at most one write is in flight. [#history] is thread-safe.
+/// [#tick] is confined to one thread, and at most one write is in flight. The other methods are thread-safe.
 final class HistoryRecorder {
-    private static final long RETRY_NANOS = 60_000_000_000L;
+    private static final long RETRY_NANOS = 10_000_000_000L;
     private static final Log LOG = Log.of("autopilot");
 
     private final Engine engine;
     private final BlockingExecutor files;
+
+    /// The first claim to each member ID, until it is stored. A claim is reported only then.
+    private final Map<Long, KnownMember> pendingClaims = new ConcurrentHashMap<>();
 
     private volatile ClusterHistory history;
     private volatile ClusterHistory stored = ClusterHistory.NONE;
@@ -50,6 +56,17 @@ final class HistoryRecorder {
         return history;
     }
 
+    /// Reserves a member from `member add` for the process that waits at its URL, unless another one was first.
+    void claim(Member member, long claimant) {
+        pendingClaims.putIfAbsent(
+                member.id(),
+                KnownMember.newBuilder()
+                        .setID(member.id())
+                        .setPeerURL(member.peerUrls().getFirst())
+                        .setClaimant(claimant)
+                        .build());
+    }
+
     void tick(long now) {
         // A member without a name is recorded once it has connected, so that no other process takes its ID.
         var members = engine.membership().members().stream()
@@ -63,9 +80,29 @@ final class HistoryRecorder {
                     && (engine.membership().isRemoved(known.getID())
                             || members.stream().anyMatch(member -> member.id() == known.getID() && member.started())));
         }
-        if (!writing && now - nextWriteNanos >= 0 && !history.equals(stored)) {
-            write(history);
+        if (!writing && now - nextWriteNanos >= 0) {
+            var next = mergeClaims();
+            if (!next.equals(stored)) {
+                write(next);
+            }
         }
+    }
+
+    /// Adds the stored claims to the history, and returns that with the others too.
+    private ClusterHistory mergeClaims() {
+        for (var claim : pendingClaims.values()) {
+            if (stored.members().contains(claim)) {
+                history = history.withClaim(claim);
+            }
+        }
+        pendingClaims
+                .keySet()
+                .removeIf(id -> history.hasId(id) || engine.membership().member(id) == null);
+        var next = history;
+        for (var claim : pendingClaims.values()) {
+            next = next.withClaim(claim);
+        }
+        return next;
     }
 
     private void write(ClusterHistory next) {

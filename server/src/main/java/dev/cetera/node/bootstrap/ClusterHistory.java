@@ -104,6 +104,16 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
                 Stream.concat(tokenHashes.stream(), newer.tokenHashes.stream()).toList());
     }
 
+    /// Returns whether a member has connected, or a process has claimed it.
+    public boolean hasId(long id) {
+        return members.stream().anyMatch(known -> known.getID() == id);
+    }
+
+    /// Adds the claim of a process to a member from `member add`, unless the member is already known.
+    public ClusterHistory withClaim(KnownMember claim) {
+        return hasId(claim.getID()) ? this : with(new ClusterHistory(0, List.of(claim), List.of()));
+    }
+
     public ClusterHistory without(Predicate<KnownMember> condition) {
         return new ClusterHistory(
                 clusterId, members.stream().filter(condition.negate()).toList(), tokenHashes);
@@ -162,10 +172,16 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
         var members = new ArrayList<KnownMember>();
         for (var element : json.getAsJsonArray("members")) {
             var member = element.getAsJsonObject();
-            members.add(entry(
-                    Long.parseUnsignedLong(member.get("id").getAsString(), 16),
-                    member.get("name").getAsString(),
-                    member.get("peerURL").getAsString()));
+            members.add(KnownMember.newBuilder()
+                    .setID(Long.parseUnsignedLong(member.get("id").getAsString(), 16))
+                    .setName(member.get("name").getAsString())
+                    .setPeerURL(member.get("peerURL").getAsString())
+                    .setClaimant(
+                            member.has("claimant")
+                                    ? Long.parseUnsignedLong(
+                                            member.get("claimant").getAsString(), 16)
+                                    : 0)
+                    .build());
         }
         return new ClusterHistory(
                 Long.parseUnsignedLong(json.get("clusterID").getAsString(), 16),
@@ -182,6 +198,9 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
             member.addProperty("id", MemberId.text(known.getID()));
             member.addProperty("name", known.getName());
             member.addProperty("peerURL", known.getPeerURL());
+            if (known.getClaimant() != 0) {
+                member.addProperty("claimant", MemberId.text(known.getClaimant()));
+            }
             list.add(member);
         }
         var hashes = new JsonArray();

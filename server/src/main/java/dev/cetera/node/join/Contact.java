@@ -83,9 +83,16 @@ record Contact(
         return report != null && report.getHistoryCount() > 0;
     }
 
-    /// Returns whether it has recorded a member, which it does once that has a name or has connected.
-    boolean hasSeen(long id) {
-        return report != null && report.getHistoryList().stream().anyMatch(known -> known.getID() == id);
+    /// Returns whether it has recorded that a member has a name, has connected, or is reserved for another process.
+    boolean hasSeenOtherThan(long claimant, long id) {
+        return report != null
+                && report.getHistoryList().stream()
+                        .anyMatch(known -> known.getID() == id && known.getClaimant() != claimant);
+    }
+
+    /// Returns whether it keeps claims, and has not stored one to this member.
+    boolean lacksClaimTo(long id) {
+        return report != null && reportsHistory() && !ClusterHistory.of(report).hasId(id);
     }
 
     boolean hasAutopilot() {

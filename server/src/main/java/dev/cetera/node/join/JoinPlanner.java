@@ -166,7 +166,12 @@ record JoinPlanner(
             // A leader may be removing that ID at this member's request. Earlier builds also add members without names.
             boolean mayTake = !hasLeader || (!requested && admitting.stream().allMatch(Contact::reportsHistory));
             if (mayTake && isUnused(added.get().id(), view)) {
-                return new Start(added.get().id(), view, release);
+                long id = added.get().id();
+                var unaware = where(contact -> contact.lacksClaimTo(id));
+                return unaware.isEmpty()
+                        ? new Start(id, view, release)
+                        : new Wait("waiting for all members to reserve member " + MemberId.text(id)
+                                + " for this one; they must reach its peer URL: " + unaware);
             }
             if (!hasLeader) {
                 return new Wait("waiting for a leader, or until all members confirm that member "
@@ -205,7 +210,7 @@ record JoinPlanner(
     }
 
     /// Returns whether an ID from `member add` has never run: all other members list it as unpublished, and none has
-    /// seen it connect. Only a member that has itself just been added need not be running.
+    /// seen it connect or reserved it for another process. A member that was itself just added need not be running.
     private boolean isUnused(long id, PeerClient.ClusterView view) {
         boolean allResponded = view.members().stream()
                 .allMatch(member -> member.id() == id
@@ -214,7 +219,7 @@ record JoinPlanner(
                                         && (member.started() ? contact.cluster() : contact.report()) != null));
         return allResponded
                 && where(contact -> contact.cluster() != null).stream()
-                        .allMatch(contact -> !contact.hasSeen(id)
+                        .allMatch(contact -> !contact.hasSeenOtherThan(self.getID(), id)
                                 && contact.members().stream()
                                         .anyMatch(member -> member.id() == id
                                                 && member.clientUrls().isEmpty()));

@@ -125,7 +125,7 @@ public final class Joiner {
         var damage = foundDamage.isEmpty() ? stored.damage() : foundDamage;
         boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
         if (Wal.exists(disk, config.logDir()) && (damage.isEmpty() || forced)) {
-            if (stored.joinId() == 0 || !isUnfinished(disk, config, stored.joinId())) {
+            if (stored.joinId() == 0 || !isUnfinished(disk, config)) {
                 var running = new AutopilotFile(0, "", stored.knownPeerUrls(), stored.members());
                 if (!running.equals(stored)) {
                     running.write(disk, config.memberDir());
@@ -147,11 +147,14 @@ public final class Joiner {
         return joiner;
     }
 
-    /// Returns whether a crash interrupted the creation of this ID's WAL. Such a WAL has no vote and no term.
-    private static boolean isUnfinished(Disk disk, MemberConfig config, long id) throws IOException {
+    /// Returns whether a crash interrupted the creation of the WAL, which then has no vote and no term. Its ID may be
+    /// one
+    /// from `member add`, which a start without this volume has taken since.
+    private static boolean isUnfinished(Disk disk, MemberConfig config) {
         try {
-            var log = Wal.readUncommitted(disk, config.logDir(), Wal.SnapshotMark.NONE);
-            return log.metadata().nodeId() == id && log.hardState().equals(HardState.NONE);
+            return Wal.readUncommitted(disk, config.logDir(), Wal.SnapshotMark.NONE)
+                    .hardState()
+                    .equals(HardState.NONE);
         } catch (IOException _) {
             return false; // the start reports it
         }

@@ -127,6 +127,20 @@ class JoinPlannerTest {
     }
 
     @Test
+    void anIdFromMemberAddIsTakenOnlyAfterAllMembersHaveStoredTheClaim() throws Exception {
+        var unaware = with(
+                running("b", true, Member.of(1, List.of(url("a")), ""), member(2, "b", true)),
+                report -> report.addHistory(KnownMember.newBuilder().setID(2).setName("b")));
+        assertThat(decide(empty("a"), false, unaware)).isInstanceOf(JoinPlanner.Wait.class);
+
+        var reserved = with(
+                unaware,
+                report -> report.addHistory(KnownMember.newBuilder().setID(1).setClaimant('a')));
+        assertThat(decide(empty("a"), false, reserved)).isInstanceOf(JoinPlanner.Start.class);
+        assertThat(decide(empty("a").setID(99), false, reserved)).isInstanceOf(JoinPlanner.Wait.class);
+    }
+
+    @Test
     void aLearnerThatWasAddedAtAnotherUrlDrawsANewId() throws Exception {
         var moved = new Member('a', List.of(url("x")), "a", List.of(), true);
         assertThat(decide(empty("a"), running("b", true, moved, member(2, "b", true))))

@@ -1,0 +1,47 @@
+package dev.cetera.node.autopilot;
+
+import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.Member;
+import dev.cetera.node.engine.Engine;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Polls the peer URL of each member from `member add`, and reserves its ID for the first process that waits there.
+/// That process starts only once all members have stored the claim, so no other directory gets the same ID.
+///
+/// [#tick] is confined to one thread; the requests complete on any.
+final class ClaimCollector {
+    private static final int ROUNDS_PER_ELECTION = 4;
+
+    private final Engine engine;
+    private final HistoryRecorder recorder;
+    private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
+    private long nextNanos;
+
+    ClaimCollector(Engine engine, HistoryRecorder recorder) {
+        this.engine = engine;
+        this.recorder = recorder;
+        this.nextNanos = engine.time().nanos();
+    }
+
+    void tick(long now) {
+        if (now - nextNanos < 0) {
+            return;
+        }
+        nextNanos = now + engine.config().electionNanos() / ROUNDS_PER_ELECTION;
+        for (var member : engine.membership().members()) {
+            if (!member.started() && !recorder.history().hasId(member.id()) && inFlight.add(member.id())) {
+                var _ = engine.peers()
+                        .report(member.peerUrls().getFirst())
+                        .thenAccept(report -> onReport(member, report))
+                        .whenComplete((_, _) -> inFlight.remove(member.id()));
+            }
+        }
+    }
+
+    private void onReport(Member member, MemberReport report) {
+        if (report.getState() != MemberReport.State.RUNNING && report.getID() != 0) {
+            recorder.claim(member, report.getID());
+        }
+    }
+}
