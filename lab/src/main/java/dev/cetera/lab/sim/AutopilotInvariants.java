@@ -68,6 +68,9 @@ final class AutopilotInvariants {
     /// The peer URLs that the cluster has listed since its bootstrap or restore.
     private final Set<String> listedUrls = new HashSet<>();
 
+    /// The IDs that a restore has created.
+    private final Set<Long> restoredIds = new HashSet<>();
+
     /// The cluster that holds the acknowledged writes, or 0 before the bootstrap.
     private long cluster;
 
@@ -218,6 +221,7 @@ final class AutopilotInvariants {
         directory.members = restored.members();
         directory.durableRevision = revision;
         directory.stray = stray;
+        restoredIds.add(member);
         directories.put(process, directory);
         var _ = world.ownerOf(restored.clusterId(), deployment);
         if (!stray) {
@@ -227,6 +231,10 @@ final class AutopilotInvariants {
     }
 
     // Queries
+
+    boolean isFromRestore(long member) {
+        return restoredIds.contains(member);
+    }
 
     boolean hasCluster() {
         return cluster != 0;

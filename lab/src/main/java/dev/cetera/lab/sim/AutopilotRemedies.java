@@ -49,7 +49,8 @@ final class AutopilotRemedies {
         }
         for (var member : members) {
             if (settled
-                    && addedByHand.contains(member.id())
+                    && (addedByHand.contains(member.id())
+                            || (!member.started() && deployment.invariants.isFromRestore(member.id())))
                     && deployment.where(process -> process.matches(member)).isEmpty()) {
                 // Its process has moved before it started.
                 world.record(deployment, "remedy: remove");

@@ -39,14 +39,11 @@ final class SimProgress {
             return;
         }
         shownAt = now;
-        var line = "%d %s, %.1f a second, %d requests answered, %d faults, %d watch events"
-                .formatted(
-                        done,
-                        goal,
-                        done / seconds(),
-                        sum.of("outcomes", "answered"),
-                        sum.all("faults"),
-                        sum.of("watches", "events"));
+        var line = "%d %s, %.1f a second".formatted(done, goal, done / seconds());
+        if (sum.all("outcomes") > 0) { // the simulation of autopilot has none of these counts
+            line += ", %d requests answered, %d faults, %d watch events"
+                    .formatted(sum.of("outcomes", "answered"), sum.all("faults"), sum.of("watches", "events"));
+        }
         if (terminal) {
             System.out.print(CLEAR + line);
             System.out.flush();
