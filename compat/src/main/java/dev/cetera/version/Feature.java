@@ -266,6 +266,9 @@ public enum Feature {
     /// `--hex` applies to the IDs in the JSON of all `member` commands.
     CTL_HEX_MEMBER_CHANGES(since("3.7.0")),
 
+    /// In the `fields` format, `endpoint status` prints `RaftTerm` only as part of the header.
+    CTL_SINGLE_RAFT_TERM(since("3.7.0")),
+
     /// Tables are drawn with box-drawing characters.
     CTL_BOX_TABLES(since("3.7.0")),
 
@@ -283,11 +286,18 @@ public enum Feature {
     /// Can apply the v2 forms of member attributes and the cluster version.
     READS_V2_ENTRIES(before("3.7.0")),
 
+    /// Skips those v2 forms. Earlier patches of 3.7 crash on them.
+    SKIPS_V2_MEMBERSHIP_ENTRIES(since("3.7.4")),
+
     /// Crashes on any other v2 request.
     CRASHES_AT_V2_REQUESTS(since("3.6.0")),
 
     /// Crashes on an alarm of an unknown type.
     CRASHES_AT_UNKNOWN_ALARM(since("3.5.0")),
+
+    /// Keeps checking permissions when an alarm is raised. Earlier releases resume only at a restart or a snapshot,
+    /// which no peer can observe, so this is not an apply rule: Cetera always checks.
+    CHECKS_PERMISSIONS_UNDER_ALARM(since("3.5.36")),
 
     /// Leases with a negative ID, or the largest one, survive a restart.
     ALL_LEASE_IDS_RESTORED(since("3.4.20", "3.5.3")),

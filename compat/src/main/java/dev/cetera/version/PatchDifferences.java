@@ -16,6 +16,7 @@ public final class PatchDifferences {
                     "does not check permissions for prev_kv and leases in transactions"),
             Map.entry(
                     Feature.SKIPS_LEASE_KEYS_FOR_ROOT, "rejects a lease revocation by root that races an auth change"),
+            Map.entry(Feature.CHECKS_PERMISSIONS_UNDER_ALARM, "does not check permissions once an alarm is raised"),
             Map.entry(Feature.CHECKS_PERMISSION_RANGE, "accepts permissions with an empty key range"),
             Map.entry(Feature.COUNTS_NESTED_PUTS, "applies puts in nested transactions under NOSPACE"),
             Map.entry(Feature.TOLERATES_MISSING_USER_OPTIONS, "crashes at a password change of a user created by 3.3"),
@@ -31,6 +32,7 @@ public final class PatchDifferences {
                         Feature.CHECKS_NESTED_TXN,
                         Feature.CHECKS_TXN_PUT_OPTIONS,
                         Feature.SKIPS_LEASE_KEYS_FOR_ROOT,
+                        Feature.CHECKS_PERMISSIONS_UNDER_ALARM,
                         Feature.CHECKS_PERMISSION_RANGE)
                 .filter(feature -> feature.in(release))
                 .toList();

@@ -9,9 +9,9 @@ public final class Releases {
     public static final List<Version> ALL = List.of(
             new Version(3, 3, 27),
             new Version(3, 4, 45),
-            new Version(3, 5, 33),
-            new Version(3, 6, 14),
-            new Version(3, 7, 1));
+            new Version(3, 5, 37),
+            new Version(3, 6, 18),
+            new Version(3, 7, 5));
 
     /// The release of a new cluster unless another is requested, and of members of older clusters.
     public static final Version DEFAULT = ALL.get(0);

@@ -74,7 +74,7 @@ final class FlagReader {
     /// `--version` was among the arguments.
     static final class VersionRequested extends Exception {
         private static final long serialVersionUID = 1;
-        /// The version to print, such as `3.6.14`.
+        /// The version to print, such as `3.6.18`.
         final String release;
 
         VersionRequested(String release) {

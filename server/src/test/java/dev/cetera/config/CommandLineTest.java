@@ -295,9 +295,9 @@ final class CommandLineTest {
     @Test
     void versionIsThatOfTheRequestedRelease() {
         var variable = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6");
-        assertThat(version(variable, "--version")).isEqualTo("etcd Version: 3.6.14");
+        assertThat(version(variable, "--version")).isEqualTo("etcd Version: 3.6.18");
         assertThat(version(Map.of(), "--version", "--initial-cluster-release=3.5"))
-                .isEqualTo("etcd Version: 3.5.33");
+                .isEqualTo("etcd Version: 3.5.37");
         assertThat(version(variable, "--initial-cluster-release=3.4", "--version"))
                 .isEqualTo("etcd Version: 3.4.45");
     }

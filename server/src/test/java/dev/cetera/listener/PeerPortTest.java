@@ -113,7 +113,7 @@ final class PeerPortTest {
         var version = send("GET", "/version");
         assertThat(text(version))
                 .isEqualTo("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\",\"program\":\"cetera\","
-                        + "\"newest\":\"3.7.1\",\"ready\":\"3.3.0\"}");
+                        + "\"newest\":\"3.7.5\",\"ready\":\"3.3.0\"}");
         assertThat(header(version, "x-etcd-cluster-id")).isEmpty();
     }
 

@@ -139,7 +139,7 @@ final class ReleaseChecks {
     static void patchMix(List<MemberState> members, Findings findings) {
         var known = members.stream().filter(member -> member.release() != null).toList();
         var rules = known.stream()
-                .map(member -> PatchDifferences.inPermissionChecks(Objects.requireNonNull(member.release())))
+                .map(member -> PatchDifferences.inPermissionChecks(rulesOf(member)))
                 .distinct();
         // The auth revision is 1 until the first user or role is added.
         boolean hasUsers = known.stream().anyMatch(member -> member.authRevision() > 1);
@@ -153,6 +153,12 @@ final class ReleaseChecks {
                                     known, MemberState::name, member -> String.valueOf(member.release())),
                     "# Run the same release on all members.");
         }
+    }
+
+    /// An earlier build of Cetera presents an earlier patch, but has the permission checks of the last one.
+    private static Version rulesOf(MemberState member) {
+        var release = Objects.requireNonNull(member.release());
+        return member.metrics().isCetera() ? Releases.presenting(release, release) : release;
     }
 
     static void learners(List<Long> learners, Findings findings) {

@@ -36,7 +36,8 @@ final class TargetChecks {
 
     private static void v2Entries(StoppedMember member, Version target, Findings findings) {
         var log = member.log();
-        int count = Feature.READS_V2_ENTRIES.in(target) ? log.customV2Entries() : log.v2Entries();
+        boolean skips = Feature.SKIPS_V2_MEMBERSHIP_ENTRIES.in(target);
+        int count = skips || Feature.READS_V2_ENTRIES.in(target) ? log.customV2Entries() : log.v2Entries();
         if (count > 0 && !Feature.V2_API.in(target)) {
             findings.add(
                     Severity.UNSAFE,
@@ -46,6 +47,14 @@ final class TargetChecks {
                     "# The member needs a snapshot after them. With Cetera on all members:\nceteractl cluster upgrade "
                             + target.shortText()
                             + "\n# With Go etcd: upgrade one release at a time, without --enable-v2, and run each with a low --snapshot-count.");
+        } else if (skips && log.v2Entries() > 0) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.V2_ENTRIES,
+                    member.name(),
+                    "the first patches of etcd " + target.shortText() + " would crash at " + entries(log.v2Entries())
+                            + " of the v2 API in its WAL",
+                    "# Start etcd " + target + " or later, or Cetera.");
         }
     }
 

@@ -171,7 +171,9 @@ public final class EndpointPrinter {
             out.field("IsLearner", response.getIsLearner());
         }
         out.field("RaftIndex", Long.toUnsignedString(response.getRaftIndex()));
-        out.field("RaftTerm", Long.toUnsignedString(response.getRaftTerm()));
+        if (!out.has(Feature.CTL_SINGLE_RAFT_TERM)) {
+            out.field("RaftTerm", Long.toUnsignedString(response.getRaftTerm()));
+        }
         if (learners) {
             out.field("RaftAppliedIndex", Long.toUnsignedString(response.getRaftAppliedIndex()));
             out.field("Errors", "[" + String.join(" ", response.getErrorsList()) + "]");

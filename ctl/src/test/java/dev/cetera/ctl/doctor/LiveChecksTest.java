@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class LiveChecksTest {
     private static StatusResponse.Builder status(long index, long revision) {
         var status = StatusResponse.newBuilder()
-                .setVersion("3.6.14")
+                .setVersion("3.6.18")
                 .setLeader(1)
                 .setRaftIndex(index)
                 .setRaftAppliedIndex(index);
@@ -187,7 +187,7 @@ final class LiveChecksTest {
     @Test
     void patchReleases() {
         var old = member("a", status(1, 1).setVersion("3.5.2"), "etcd_debugging_auth_revision 3");
-        var last = member("b", status(1, 1).setVersion("3.5.33"), "");
+        var last = member("b", status(1, 1).setVersion("3.5.37"), "");
         assertThat(found("3.6", all -> ReleaseChecks.patches(old, all)))
                 .containsExactly("WARNING patch-bugs a", "WARNING upgrade-path a");
         assertThat(found("3.6", all -> ReleaseChecks.patches(last, all))).isEmpty();

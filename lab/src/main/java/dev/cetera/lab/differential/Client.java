@@ -50,6 +50,7 @@ final class Client implements AutoCloseable {
     private final Placeholders placeholders = new Placeholders();
     private final Topology topology;
     private final Supplier<Facts> facts;
+    private final boolean encodesEmptyEnds;
     private final Map<Integer, RawConnection> connections = new HashMap<>();
 
     /// Root's token for each member, kept separate from the tokens of the script's callers.
@@ -58,7 +59,8 @@ final class Client implements AutoCloseable {
     /// The members that have applied all entries so far.
     private final Set<Integer> current = new HashSet<>();
 
-    Client(Processes processes, Topology topology, Supplier<Facts> facts) {
+    Client(Processes processes, Topology topology, Supplier<Facts> facts, boolean encodesEmptyEnds) {
+        this.encodesEmptyEnds = encodesEmptyEnds;
         this.processes = processes;
         this.topology = topology;
         this.facts = facts;
@@ -78,12 +80,14 @@ final class Client implements AutoCloseable {
         if (!request.rpc().isReadOnly()) {
             current.clear();
         }
+        Message resolved = placeholders.resolve(request.message());
+        Message sent = encodesEmptyEnds ? Messages.withExplicitEmpty(resolved, "range_end") : resolved;
         var options = CallOptions.DEFAULT.withDeadlineAfter(DEADLINE);
         var context = Context.current().withCancellation();
         Context previous = context.attach();
         try {
             Iterator<Message> responses = ClientCalls.blockingServerStreamingCall(
-                    channel(member, token), request.rpc().method(), options, placeholders.resolve(request.message()));
+                    channel(member, token), request.rpc().method(), options, sent);
             if (!responses.hasNext()) {
                 return new Outcome(null, "OK: no response");
             }

@@ -46,7 +46,7 @@ final class Deployment implements AutoCloseable {
         this.topology = topology;
         this.programs = programs;
         this.processes = new Processes(side, directory);
-        this.client = new Client(processes, topology, facts);
+        this.client = new Client(processes, topology, facts, programs.options().contains(Script.Option.EXPLICIT_EMPTY_ENDS));
         this.workloads = new Workloads(processes, client, facts);
         this.tools = new OfflineTools(processes, client);
         this.initialClusterFlag = initialCluster(topology.members());

@@ -36,6 +36,10 @@ final class HistoryGenerator {
         founders = values.oneOf(List.of(2, 3, 3, 3));
         topology = new Topology(initial, founders);
         calls = new CallGenerator(values, topology);
+        // etcd 3.3 and 3.4 read such a range as open-ended.
+        if (initial.since(Release.V3_5) && Math.floorMod(seed, 3) == 0) {
+            options.add(Option.EXPLICIT_EMPTY_ENDS);
+        }
     }
 
     static Script generate(Release release, long seed) {

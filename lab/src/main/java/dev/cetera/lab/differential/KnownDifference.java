@@ -176,7 +176,7 @@ enum KnownDifference {
     NO_PERMISSION_CHECKS_UNDER_ALARM(
             "Requests while NOSPACE is raised",
             new Skipped(s ->
-                    s.anyBefore(V3_6) && !s.facts().alarms().isEmpty() && s.mayBeDenied() && !s.is("Authenticate")),
+                    s.anyBefore(V3_5) && !s.facts().alarms().isEmpty() && s.mayBeDenied() && !s.is("Authenticate")),
             new Answered((s, mixed, go) -> s.entersAtCetera()
                     && s.mayBeDenied()
                     && mixed.failedWith(Errors.DENIED)

@@ -1,7 +1,9 @@
 package dev.cetera.lab.differential;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -56,6 +58,20 @@ final class Messages {
                 }
             }
             return builder.build();
+        });
+    }
+
+    /// Makes the empty `bytes` fields with this name, at any depth, appear on the wire. proto3 omits an empty field,
+    /// but writes an unknown field of the same number.
+    static Message withExplicitEmpty(Message message, String name) {
+        var empty = UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.EMPTY).build();
+        return rewrite(message, nested -> {
+            FieldDescriptor field = nested.getDescriptorForType().findFieldByName(name);
+            if (field == null || nested.hasField(field)) {
+                return nested;
+            }
+            var fields = UnknownFieldSet.newBuilder().addField(field.getNumber(), empty);
+            return nested.toBuilder().setUnknownFields(fields.build()).build();
         });
     }
 }

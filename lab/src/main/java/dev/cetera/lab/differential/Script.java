@@ -17,7 +17,9 @@ record Script(Release release, int founders, Set<Option> options, List<Step> ste
         /// A quota that one large put exceeds.
         SMALL_QUOTA,
         /// Members take raft snapshots often, and keep few entries.
-        FREQUENT_SNAPSHOTS
+        FREQUENT_SNAPSHOTS,
+        /// An empty `range_end` is encoded instead of omitted, as some client libraries do.
+        EXPLICIT_EMPTY_ENDS
     }
 
     Script {

@@ -27,7 +27,7 @@ class DeploymentInteropTest {
         var socket = "unix://" + evidence.directory().resolve("etcd.sock");
         try (var member = Member.in(evidence.directory(), "m1")) {
             member.start(
-                    CETERA.with(Map.of("ETCD_VERSION", "v3.7.1")),
+                    CETERA.with(Map.of("ETCD_VERSION", "v3.7.5")),
                     "--listen-client-urls=" + socket + "," + member.endpoint());
             try (var client = Client.connect(socket)) {
                 assertThat(client.kv().put("key", "value").header().revision()).isEqualTo(2);

@@ -65,7 +65,7 @@ class ReleaseCommandsTest {
         assertThat(succeeds("endpoint status")).contains(" 3.3.27,");
 
         assertThat(succeeds("cluster upgrade 3.6")).contains("Step: set the cluster version to 3.6.");
-        assertThat(succeeds("endpoint status")).contains(" 3.6.14,");
+        assertThat(succeeds("endpoint status")).contains(" 3.6.18,");
         assertThat(succeeds("cluster upgrade 3.6"))
                 .doesNotContain("Step")
                 .endsWith("The cluster presents release 3.6.\n");
@@ -80,7 +80,7 @@ class ReleaseCommandsTest {
         assertThat(succeeds("cluster upgrade 3.5")).contains("Warning: the v2 store has keys");
         // The doctor can no longer see the keys, but the member can.
         fails("cluster upgrade 3.6", 1, "nothing was changed: the v2 store has keys");
-        assertThat(succeeds("endpoint status")).contains(" 3.5.33,");
+        assertThat(succeeds("endpoint status")).contains(" 3.5.37,");
     }
 
     @Test

@@ -184,12 +184,19 @@ final class VersionMonitor {
             if (versions != null) {
                 return new Release(
                         member.id(),
-                        isCatchingUp(versions, cluster) ? ownRelease().text() : versions.server());
+                        isCatchingUp(versions, cluster) ? ownRelease().text() : lastPatchIfCetera(versions));
             }
             LOG.warning("cannot get the version of member " + MemberId.text(member.id()) + " ("
                     + PeerException.of(failed).getMessage() + ")");
             return new Release(member.id(), null);
         });
+    }
+
+    /// An earlier build of Cetera presents an earlier patch, but lacks that patch's bugs.
+    private static String lastPatchIfCetera(PeerClient.Versions versions) {
+        var release = Version.parse(versions.server());
+        var last = release == null ? null : Releases.named(release.shortText());
+        return last != null && versions.etcdRelease() == null ? last.text() : versions.server();
     }
 
     /// Returns whether a member still presents the release from before an upgrade, which must not lower the version.

@@ -546,7 +546,7 @@ class BootstrapTest {
 
         assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
                 .isInstanceOf(IncompatibleVersionException.class)
-                .hasMessage("cluster cannot be downgraded (current version: 3.7.1 is lower than determined cluster"
+                .hasMessage("cluster cannot be downgraded (current version: 3.7.5 is lower than determined cluster"
                         + " version: 3.8).");
         assertThat(files(disk)).isEqualTo(before);
     }

@@ -29,18 +29,18 @@ final class V2DeprecationTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             3.3.27 | not-yet               | /1/a       | PUT /1/b    | starts
-            3.5.33 | not-yet               | /1/a       | PUT /1/b    | starts
-            3.5.33 | write-only            | /1/a       | QGET /1/a   | custom content in v2store for stage --v2-deprecation=write-only
-            3.5.33 | gone                  | /2/users/u | QGET /1/a   | custom content in v2store for stage --v2-deprecation=gone
-            3.5.33 | write-only            | /2/enabled | PUT /1/b    | starts
-            3.5.33 | write-only            | /1/a       | DELETE /1/a | starts
-            3.5.33 | write-only-skip-check | /1/a       | QGET /1/a   | starts
-            3.6.14 | not-yet               | /1/_a      | QGET /1/a   | custom content in v2store for stage --v2-deprecation=write-only
-            3.6.14 | not-yet               | /0/other | PUT /1/b    | v2 WAL for stage --v2-deprecation=write-only
-            3.6.14 | not-yet               | /0/other | QGET /1/a   | starts
-            3.6.14 | not-yet               | /1/a       | DELETE /1/a | starts
-            3.6.14 | write-only-skip-check | /1/a       | PUT /1/b    | starts
-            3.7.1  | not-yet               | /1/a       | QGET /1/a   | starts
+            3.5.37 | not-yet               | /1/a       | PUT /1/b    | starts
+            3.5.37 | write-only            | /1/a       | QGET /1/a   | custom content in v2store for stage --v2-deprecation=write-only
+            3.5.37 | gone                  | /2/users/u | QGET /1/a   | custom content in v2store for stage --v2-deprecation=gone
+            3.5.37 | write-only            | /2/enabled | PUT /1/b    | starts
+            3.5.37 | write-only            | /1/a       | DELETE /1/a | starts
+            3.5.37 | write-only-skip-check | /1/a       | QGET /1/a   | starts
+            3.6.18 | not-yet               | /1/_a      | QGET /1/a   | custom content in v2store for stage --v2-deprecation=write-only
+            3.6.18 | not-yet               | /0/other | PUT /1/b    | v2 WAL for stage --v2-deprecation=write-only
+            3.6.18 | not-yet               | /0/other | QGET /1/a   | starts
+            3.6.18 | not-yet               | /1/a       | DELETE /1/a | starts
+            3.6.18 | write-only-skip-check | /1/a       | PUT /1/b    | starts
+            3.7.5  | not-yet               | /1/a       | QGET /1/a   | starts
             """)
     void contentIsRefusedByStageAndRelease(String release, String stage, String key, String request, String expected)
             throws IOException {

@@ -47,7 +47,7 @@ class PeerReleaseRulesTest {
     }
 
     @ParameterizedTest(name = "cluster {0} with etcd {1}")
-    @CsvSource({"3.3, 3.3.27, 1, false", "3.3, 3.5.33, 0, true", "3.4, 3.4.23, 1, true", "3.4, 3.4.45, 0, false"})
+    @CsvSource({"3.3, 3.3.27, 1, false", "3.3, 3.5.37, 0, true", "3.4, 3.4.23, 1, true", "3.4, 3.4.45, 0, false"})
     void anEntryHasTheEffectThatItHasAtTheEtcdMember(String version, String etcd, int stored, boolean dropped)
             throws Exception {
         try (var cluster = InMemoryCluster.startedAt(version, List.of("a", "b", "c"))) {
@@ -69,7 +69,7 @@ class PeerReleaseRulesTest {
         try (var cluster = InMemoryCluster.startedAt("3.3", List.of("a", "b", "c"))) {
             var go = cluster.leader();
             var ours = cluster.follower();
-            reportAsEtcd(cluster, go, "3.5.33");
+            reportAsEtcd(cluster, go, "3.5.37");
             cluster.pass(500);
             ours.stop();
             cluster.reportsVersion = _ -> false;
@@ -96,7 +96,7 @@ class PeerReleaseRulesTest {
                     .filter(one -> one != leader && one != go)
                     .findFirst()
                     .orElseThrow();
-            reportAsEtcd(cluster, go, "3.5.33");
+            reportAsEtcd(cluster, go, "3.5.37");
             cluster.pass(500);
             go.kill();
             restarted.stop();
@@ -110,7 +110,7 @@ class PeerReleaseRulesTest {
     }
 
     @ParameterizedTest(name = "named {0} with etcd {1}")
-    @CsvSource({"3.7, , 3.7.0", "3.7, 3.4.23, 3.4.0", "3.3, 3.7.1, 3.3.0"})
+    @CsvSource({"3.7, , 3.7.0", "3.7, 3.4.23, 3.4.0", "3.3, 3.7.5, 3.3.0"})
     void theProvisionalVersionHasTheFeaturesOfTheLowestRelease(String named, String etcd, String usable)
             throws Exception {
         try (var cluster = new InMemoryCluster("a", "b", "missing")) {

@@ -390,17 +390,17 @@ class ReleaseChangeTest {
     void beyondEtcdsOwnDowngradeAnEtcdMemberIsAnObstacle() throws Exception {
         try (var cluster = started("3.6", THREE)) {
             long etcd = cluster.follower().id();
-            cluster.fixedReleases.put(etcd, "3.6.14");
+            cluster.fixedReleases.put(etcd, "3.6.18");
             assertThat(call(cluster, request(cluster, "3.4")).getObstaclesList())
                     .singleElement()
                     .asString()
-                    .contains("runs etcd 3.6.14", "replace it by Cetera first");
+                    .contains("runs etcd 3.6.18", "replace it by Cetera first");
 
             var request = request(cluster, "3.5");
             assertThat(call(cluster, request).getStep()).isEqualTo("enable etcd's downgrade to 3.5");
             cluster.pass(5_000);
             assertThat(pending(call(cluster, request))).containsExactly("must be restarted with etcd 3.5");
-            cluster.fixedReleases.put(etcd, "3.5.33");
+            cluster.fixedReleases.put(etcd, "3.5.37");
             assertThat(call(cluster, request).getStep()).isEqualTo("cancel the downgrade that is enabled");
             assertThat(call(cluster, request).getComplete()).isTrue();
             assertThat(call(cluster, request(cluster, "3.4")).getObstaclesList())

@@ -99,9 +99,9 @@ class ReleaseInClusterTest {
     @CsvSource({
         "3.3,3.3.27,false,",
         "3.4,3.4.45,false,",
-        "3.5,3.5.33,true,",
-        "3.6,3.6.14,true,3.6.0",
-        "latest,3.7.1,true,3.7.0"
+        "3.5,3.5.37,true,",
+        "3.6,3.6.18,true,3.6.0",
+        "latest,3.7.5,true,3.7.0"
     })
     void aNewClusterHasTheRequestedReleaseAndKeepsItWithoutTheFlag(
             String flag, String release, boolean hasTerm, String storage) throws Exception {
@@ -131,7 +131,7 @@ class ReleaseInClusterTest {
     void initialMembersAgreeOnTheLowestReleaseAndItNeverRises() throws Exception {
         try (var cluster = started("3.7", "3.5", "3.6")) {
             cluster.pass(20_000);
-            assertPresents(cluster, "3.5.33");
+            assertPresents(cluster, "3.5.37");
         }
     }
 
@@ -146,9 +146,9 @@ class ReleaseInClusterTest {
             joins.start();
             joins.kill();
             joins.start();
-            assertThat(joins.engine().release()).hasToString("3.6.14");
+            assertThat(joins.engine().release()).hasToString("3.6.18");
             cluster.untilLed();
-            assertPresents(cluster, "3.6.14");
+            assertPresents(cluster, "3.6.18");
         }
     }
 
@@ -164,9 +164,9 @@ class ReleaseInClusterTest {
                             .getFirst()
                             .getVersion())
                     .isEqualTo("3.7");
-            assertPresents(cluster, "3.7.1");
+            assertPresents(cluster, "3.7.5");
 
-            for (var release : List.of("3.6.14", "3.5.33")) {
+            for (var release : List.of("3.6.18", "3.5.37")) {
                 long before = cluster.leader().engine().appliedIndex();
                 assertThat(downgrade(cluster, DowngradeAction.ENABLE, release).values)
                         .hasSize(1);
@@ -202,21 +202,21 @@ class ReleaseInClusterTest {
             other.start();
             cluster.pass(10_000);
             assertThat(other.engine().membership().downgradeTarget()).hasToString("3.5.0");
-            assertThat(other.engine().release()).hasToString("3.6.14");
+            assertThat(other.engine().release()).hasToString("3.6.18");
             assertThat(downgrade(cluster, DowngradeAction.ENABLE, "3.5").refusals)
                     .containsExactly(Refusal.DOWNGRADE_IN_PROGRESS);
 
             downgrade(cluster, DowngradeAction.CANCEL, "");
             down.start();
             cluster.pass(10_000);
-            assertPresents(cluster, "3.6.14");
+            assertPresents(cluster, "3.6.18");
         }
     }
 
     @Test
     void cancellingWithoutADowngradeSucceedsAtTheProvisionalVersionOf36() throws Exception {
         try (var cluster = new InMemoryCluster("a", "b", "c")) {
-            cluster.release = "3.6.14";
+            cluster.release = "3.6.18";
             for (var name : List.of("a", "b")) {
                 cluster.one(name).configure("initial-cluster-release", "3.6");
                 cluster.one(name).start();

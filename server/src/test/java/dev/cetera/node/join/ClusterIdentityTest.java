@@ -54,7 +54,7 @@ class ClusterIdentityTest {
                     .members());
         }
         var cluster =
-                new Contact.Cluster(new PeerClient.ClusterView(7, members), new PeerClient.Versions("3.7.1", "3.7.0"));
+                new Contact.Cluster(new PeerClient.ClusterView(7, members), new PeerClient.Versions("3.7.5", "3.7.0"));
         var contact = new Contact(url("A"), report.build(), cluster, "");
         var initial = InitialCluster.parse(expand(initialCluster));
         return new ClusterIdentity(1, directoryCluster, name, List.of(url("C")), initial, mayBootstrap, join, token)

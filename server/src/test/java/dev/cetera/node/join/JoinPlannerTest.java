@@ -42,7 +42,7 @@ class JoinPlannerTest {
         var report =
                 MemberReport.newBuilder().setState(MemberReport.State.RUNNING).setAutopilot(autopilot);
         var cluster = new Contact.Cluster(
-                new PeerClient.ClusterView(7, List.of(members)), new PeerClient.Versions("3.7.1", "3.6.0"));
+                new PeerClient.ClusterView(7, List.of(members)), new PeerClient.Versions("3.7.5", "3.6.0"));
         return new Contact(url(name), report.build(), cluster, "");
     }
 

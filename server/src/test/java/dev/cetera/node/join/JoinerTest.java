@@ -85,7 +85,7 @@ class JoinerTest {
 
         @Override
         public CompletableFuture<Versions> versions(Member member) {
-            return CompletableFuture.completedFuture(new Versions("3.7.1", "3.7.0"));
+            return CompletableFuture.completedFuture(new Versions("3.7.5", "3.7.0"));
         }
 
         @Override

@@ -15,7 +15,7 @@ class PatchReleaseWarningsTest {
     @Test
     void warnsOncePerMemberAndRelease() {
         var cluster = new Version(3, 5, 0);
-        var releases = List.of(new Release(1, "3.5.33"), new Release(2, "3.5.29"), new Release(3, "3.6.14"));
+        var releases = List.of(new Release(1, "3.5.37"), new Release(2, "3.5.29"), new Release(3, "3.6.18"));
         warnings.check(releases, cluster);
         warnings.check(List.of(new Release(2, null)), cluster);
         warnings.check(releases, cluster);
@@ -33,5 +33,14 @@ class PatchReleaseWarningsTest {
         warnings.check(List.of(new Release(2, "3.4.20")), new Version(3, 3, 0));
         warnings.check(List.of(new Release(2, "3.4.45")), new Version(3, 4, 0));
         assertThat(lines).isEmpty();
+    }
+
+    @Test
+    void aPatchThatSkipsPermissionsUnderAnAlarmIsNamed() {
+        warnings.check(List.of(new Release(1, "3.5.35"), new Release(2, "3.5.36")), new Version(3, 5, 0));
+        assertThat(lines)
+                .singleElement()
+                .asString()
+                .startsWith("member 1 runs etcd 3.5.35, which does not check permissions once an alarm is raised.");
     }
 }

@@ -117,7 +117,7 @@ class HttpPeerClientTest {
     @Test
     void versionsAreAsked() throws Exception {
         assertThat(get(calls.versions(member)))
-                .isEqualTo(new PeerClient.Versions("3.3.27", "3.3.0", "cetera", "3.7.1", "3.3.0", ""));
+                .isEqualTo(new PeerClient.Versions("3.3.27", "3.3.0", "cetera", "3.7.5", "3.3.0", ""));
     }
 
     @Test

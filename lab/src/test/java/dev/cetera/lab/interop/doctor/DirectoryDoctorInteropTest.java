@@ -99,6 +99,21 @@ class DirectoryDoctorInteropTest {
     }
 
     @Test
+    void theLastPatchOf37SkipsTheMembershipEntriesOf35() throws Exception {
+        var member = evidence.closing(Member.in(evidence.directory(), "m1"));
+        member.start(Program.etcd("3.5"), FAST_START);
+        Ceteractl.at(member).ok("put key value");
+        member.terminate();
+        member.start(Program.etcd("3.6"), FAST_START);
+        member.kill();
+        assertThat(onDirectories("--target 3.7", member).problems()).containsExactly("WARNING v2-entries m1");
+
+        member.start(Program.etcd("3.7"), FAST_START);
+        assertThat(member.logFrom(0)).contains("dropping legacy v2 WAL request");
+        assertThat(Ceteractl.at(member).ok("get key")).contains("value");
+    }
+
+    @Test
     void whatEtcd33LeavesBehind() throws Exception {
         var cluster = single("3.3");
         var member = cluster.member(0);
