@@ -10,6 +10,7 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.release.ReleasePlan;
 import dev.cetera.node.spi.PeerClient.Versions;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;

@@ -1,4 +1,4 @@
-package dev.cetera.node.request;
+package dev.cetera.node.release;
 
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.ceterapb.MemberRelease;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// does not follow the cluster version: etcd, or a Cetera that presents only one release.
 ///
 /// Immutable.
-final class ReleasePlan {
-    sealed interface Step {
+public final class ReleasePlan {
+    public sealed interface Step {
         /// Sets the cluster version. Fixed members cannot evaluate a conditional entry.
         record SetVersion(Version version, boolean conditional) implements Step {}
 
@@ -54,7 +54,7 @@ final class ReleasePlan {
     ///
     /// @param target the target cluster version
     /// @param responses the reports by member ID; members that did not respond are absent
-    ReleasePlan(
+    public ReleasePlan(
             Membership now,
             ConfState conf,
             boolean hasV2Content,
@@ -163,12 +163,11 @@ final class ReleasePlan {
     }
 
     /// Returns the next step, or null if the change is complete, impossible, or waiting for members.
-    @Nullable
-    Step step() {
+    public @Nullable Step step() {
         return step;
     }
 
-    ChangeReleaseResponse.Builder describe() {
+    public ChangeReleaseResponse.Builder describe() {
         var response = ChangeReleaseResponse.newBuilder()
                 .setClusterVersion(current.shortText())
                 .addAllObstacles(obstacles)
