@@ -100,6 +100,8 @@ initial-cluster-state: new
 initial-cluster-token: etcd-cluster
 # etcd release of a new cluster: 3.3 to 3.7, or latest. Ignored by a member that has data or joins a cluster.
 initial-cluster-release: "3.3"
+# Release to which the cluster version rises once every member has this setting or runs that etcd: 3.4 to 3.7, latest or off.
+auto-upgrade-release: "off"
 # Maximum number of learners, from cluster version 3.6 on.
 max-learners: 1
 # Interval at which the leader checks whether a downgrade is complete, in nanoseconds; 0 disables the check.

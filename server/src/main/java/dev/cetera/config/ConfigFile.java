@@ -65,7 +65,8 @@ final class ConfigFile {
 
     private static final String RETENTION = "auto-compaction-retention";
     /// String keys that need no quotes. The retention is a number of hours in etcd 3.2.
-    private static final Set<String> NUMBER_OR_STRING = Set.of(RETENTION, "initial-cluster-release");
+    private static final Set<String> NUMBER_OR_STRING =
+            Set.of(RETENTION, "initial-cluster-release", "auto-upgrade-release");
 
     private static final String OUTER = "configYAML";
     private static final String PROXY_OUTER = "configProxy";
@@ -192,7 +193,7 @@ final class ConfigFile {
         }
         setUrls(texts);
         setGates(texts.remove(FeatureGate.FLAG));
-        for (var name : List.of("initial-cluster-release", "v2-deprecation")) {
+        for (var name : List.of("initial-cluster-release", "auto-upgrade-release", "v2-deprecation")) {
             setChoice(name, texts.remove(name), name);
         }
         texts.forEach(flags::put);

@@ -40,6 +40,7 @@ public final class MemberSetting {
     static final Setting<String> INITIAL_CLUSTER_STATE = Setting.choice("initial-cluster-state");
     static final Setting<String> INITIAL_CLUSTER_TOKEN = Setting.text("initial-cluster-token");
     public static final Setting<String> INITIAL_CLUSTER_RELEASE = Setting.choice("initial-cluster-release");
+    public static final Setting<String> AUTO_UPGRADE_RELEASE = Setting.choice("auto-upgrade-release");
     public static final Setting<Long> MAX_LEARNERS = Setting.signed("max-learners");
     public static final Setting<Duration> DOWNGRADE_CHECK_TIME = Setting.duration("downgrade-check-time");
     public static final Setting<String> DISCOVERY = Setting.text("discovery");

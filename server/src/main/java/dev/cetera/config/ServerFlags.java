@@ -304,6 +304,17 @@ final class ServerFlags {
                         "3.6",
                         "3.7",
                         "latest"),
+                choice(
+                        MemberSetting.AUTO_UPGRADE_RELEASE,
+                        "off",
+                        SETTING,
+                        "Release to which the cluster version rises once every member has this setting or runs that etcd",
+                        "off",
+                        "3.4",
+                        "3.5",
+                        "3.6",
+                        "3.7",
+                        "latest"),
                 flag(
                         MemberSetting.MAX_LEARNERS,
                         "1",

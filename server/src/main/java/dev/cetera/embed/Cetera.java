@@ -513,7 +513,7 @@ public final class Cetera implements AutoCloseable {
     }
 
     private void follow(Node node) {
-        metrics.server.release(release);
+        metrics.server.release(release::reported);
         metrics.server.identify(node.memberId());
         follow("requests", eventLoops.clientMemory().requests());
         follow("streams", eventLoops.clientMemory().streams());

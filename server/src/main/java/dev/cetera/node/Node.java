@@ -142,6 +142,17 @@ public interface Node extends PeerRequestHandler {
     /// Returns the etcd release that this member presents.
     Version release();
 
+    /// Returns the server version that clients see, which is ahead of [#release] before an automatic upgrade and during
+    /// a downgrade.
+    default Version reportedRelease() {
+        return release();
+    }
+
+    /// Returns the release of `--auto-upgrade-release`, or null if that is off.
+    default @Nullable Version autoUpgradeRelease() {
+        return null;
+    }
+
     /// Returns whether a downgrade is enabled, as of the last applied entry.
     boolean isDowngrading();
 

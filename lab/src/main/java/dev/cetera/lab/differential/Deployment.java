@@ -46,7 +46,8 @@ final class Deployment implements AutoCloseable {
         this.topology = topology;
         this.programs = programs;
         this.processes = new Processes(side, directory);
-        this.client = new Client(processes, topology, facts, programs.options().contains(Script.Option.EXPLICIT_EMPTY_ENDS));
+        this.client =
+                new Client(processes, topology, facts, programs.options().contains(Script.Option.EXPLICIT_EMPTY_ENDS));
         this.workloads = new Workloads(processes, client, facts);
         this.tools = new OfflineTools(processes, client);
         this.initialClusterFlag = initialCluster(topology.members());
@@ -249,6 +250,12 @@ final class Deployment implements AutoCloseable {
                 () -> log(member, length).contains("The server is ready to downgrade")
                         ? null
                         : "m" + member + " is not ready"));
+        // Like their counterparts, Cetera members report the lower release only after a restart.
+        for (int member : topology.running()) {
+            if (server(member).isCetera()) {
+                restart(member);
+            }
+        }
         restartOutdatedMembers();
     }
 
@@ -265,12 +272,16 @@ final class Deployment implements AutoCloseable {
     private void restartOutdatedMembers() throws IOException, InterruptedException {
         for (int member : topology.running()) {
             if (!server(member).equals(processes.server(member))) {
-                client.close();
-                processes.terminate(member);
-                start(member, List.of());
-                topology.runningVoters().forEach(client::catchUp);
+                restart(member);
             }
         }
+    }
+
+    private void restart(int member) throws IOException, InterruptedException {
+        client.close();
+        processes.terminate(member);
+        start(member, List.of());
+        topology.runningVoters().forEach(client::catchUp);
     }
 
     /// Waits until all running members are serving and caught up, with the predicted cluster version and leader.

@@ -64,7 +64,9 @@ final class Messages {
     /// Makes the empty `bytes` fields with this name, at any depth, appear on the wire. proto3 omits an empty field,
     /// but writes an unknown field of the same number.
     static Message withExplicitEmpty(Message message, String name) {
-        var empty = UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.EMPTY).build();
+        var empty = UnknownFieldSet.Field.newBuilder()
+                .addLengthDelimited(ByteString.EMPTY)
+                .build();
         return rewrite(message, nested -> {
             FieldDescriptor field = nested.getDescriptorForType().findFieldByName(name);
             if (field == null || nested.hasField(field)) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -66,6 +67,12 @@ public final class ClusterSimulation {
     /// One cluster in so many changes its release repeatedly; never one that is downgraded by etcd's protocol.
     private static final int RELEASE_CHANGE_ONE_IN = 3;
 
+    /// One cluster in so many is upgraded by `--auto-upgrade-release`; never one whose release changes otherwise.
+    private static final int AUTO_UPGRADE_ONE_IN = 6;
+
+    /// The interval at which the operator cancels a downgrade that is still enabled after the faults.
+    private static final long CANCEL_INTERVAL = 300 * EventQueue.MILLISECOND;
+
     /// One in this many clusters that support learners gets one before the faults.
     private static final int LEARNER_ONE_IN = 3;
 
@@ -76,6 +83,7 @@ public final class ClusterSimulation {
     private final Version release;
     private final boolean downgrades;
     private final boolean changesRelease;
+    private final boolean upgradesAutomatically;
     private final int initialMembers;
     private final boolean lastIsLate;
     private final Random random;
@@ -107,6 +115,9 @@ public final class ClusterSimulation {
     /// The hosts that are members according to the log.
     private final Set<Host> toRun = new HashSet<>();
 
+    /// The value of `--auto-upgrade-release` for the members that start from now on.
+    private String autoUpgrade = "off";
+
     private int crashes;
     private int configurations;
     private boolean shuttingDown;
@@ -119,6 +130,7 @@ public final class ClusterSimulation {
         this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
         this.downgrades = Feature.DOWNGRADE.in(release) && Math.floorMod(seed, DOWNGRADE_ONE_IN) == 0;
         this.changesRelease = Math.floorMod(seed, RELEASE_CHANGE_ONE_IN) == 2;
+        this.upgradesAutomatically = Math.floorMod(seed, AUTO_UPGRADE_ONE_IN) == 4;
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.simLimits = SimLimits.any(child());
@@ -209,7 +221,7 @@ public final class ClusterSimulation {
         }
         faultSchedule.begin();
         faultSchedule.disarmCorruptAlarms();
-        if (Feature.LEARNERS.in(release) || changesRelease) {
+        if (Feature.LEARNERS.in(release) || changesRelease || upgradesAutomatically) {
             faultSchedule.promoteLearners();
         }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
@@ -225,9 +237,19 @@ public final class ClusterSimulation {
             eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
         }
         var releaseChanges = changesRelease ? changeReleasesUntil(end, v2Clients != null) : null;
+        if (releaseChanges == null) {
+            referenceLog.permitReleaseChanges(this::isPermitted);
+        }
+        if (upgradesAutomatically) {
+            // The setting arrives with the restarts that the faults cause, so some members may never get it.
+            autoUpgrade = v2Clients == null ? "latest" : "3.5";
+        }
         eventQueue.runUntil(end);
         trace.add("all troubles are over");
         faultSchedule.end();
+        if (downgrades) {
+            cancelDowngrade();
+        }
         if (releaseChanges != null) {
             finalChecks.await(releaseChanges::unfinished);
         }
@@ -304,6 +326,35 @@ public final class ClusterSimulation {
         }
     }
 
+    /// Cancels the downgrade once it has lowered the version, unless restarts of all members have ended it. The
+    /// version then returns if no member has restarted since.
+    private void cancelDowngrade() {
+        var request = DowngradeRequest.newBuilder()
+                .setAction(DowngradeRequest.DowngradeAction.CANCEL)
+                .build();
+        boolean lowered = Objects.equals(referenceLog.clusterVersion(), referenceLog.downgradeTarget());
+        for (var host : hosts) {
+            if (lowered && host.isUp() && host.services() != null && host.desk().isDowngrading()) {
+                host.soon(host.life(), 0, () -> host.desk().downgrade(request, Callback.ignoring()));
+            }
+        }
+        if (!shuttingDown) {
+            eventQueue.in(CANCEL_INTERVAL, this::cancelDowngrade);
+        }
+    }
+
+    /// Returns whether the cluster may change to a version although no operator has requested it.
+    private boolean isPermitted(Version target) {
+        if (downgrades) {
+            return target.equals(release.withoutPatch());
+        }
+        return hosts.stream()
+                        .filter(host -> host.isUp() && referenceLog.members().contains(host.memberId()))
+                        .map(host -> host.engine().config().autoUpgradeRelease())
+                        .allMatch(limit -> limit != null && limit.withoutPatch().equals(target))
+                && upgradesAutomatically;
+    }
+
     private Report report() {
         workload.tally().rows().forEach((kind, row) -> counts.add("requests", kind.name(), row.answered()));
         var total = workload.tally().total();
@@ -320,6 +371,8 @@ public final class ClusterSimulation {
                 .add("events", "members changed", configurations - initialMembers)
                 .add("events", "downgrades", referenceLog.downgradeTarget() == null ? 0 : 1)
                 .add("events", "release changes", referenceLog.releaseChanges())
+                .add("events", "restored versions", downgrades ? referenceLog.releaseChanges() : 0)
+                .add("events", "automatic upgrades", upgradesAutomatically ? referenceLog.releaseChanges() : 0)
                 .add("events", "promotions", referenceLog.promotions())
                 .add("events", "lease checkpoints", referenceLog.checkpoints())
                 .add("releases", release.shortText(), 1)
@@ -397,6 +450,7 @@ public final class ClusterSimulation {
                 .withShrinking(SimLimits.SHRINKING)
                 .withSettings(Settings.DEFAULTS
                         .with("initial-cluster-release", release.shortText())
+                        .with("auto-upgrade-release", autoUpgrade)
                         .with("feature-gates", gates(name)));
     }
 

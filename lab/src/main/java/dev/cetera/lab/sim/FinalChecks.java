@@ -22,6 +22,7 @@ import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Snapshot;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -229,8 +230,16 @@ final class FinalChecks {
                 return host + " presents " + host.desk().release() + "; downgrading: "
                         + host.desk().isDowngrading();
             }
+            var automatic = host.desk().autoUpgradeRelease();
+            if (!host.desk()
+                    .reportedRelease()
+                    .equals(VersionPolicy.later(automatic, host.desk().release()))) {
+                return host + " still reports " + host.desk().reportedRelease();
+            }
         }
-        return null;
+        var common = VersionPolicy.commonVersion(
+                running.stream().map(host -> host.desk().reportedRelease()).toList());
+        return common.equals(expectedVersion()) ? null : "the cluster version does not rise to " + common;
     }
 
     private Version expectedVersion() {

@@ -149,6 +149,7 @@ final class ReferenceLog {
     private @Nullable Version downgradeTarget;
     private long lastReleaseChange;
     private int releaseChanges;
+    private Predicate<Version> permittedRelease = _ -> true;
 
     /// From this index on members may rebuild the v2 store from the backend, so that its indexes differ.
     private long v2StoreRebuiltFrom = Long.MAX_VALUE;
@@ -414,6 +415,9 @@ final class ReferenceLog {
         if (Objects.equals(Version.parse(expected.getVer()), clusterVersion)
                 && Set.copyOf(expected.getMemberIDsList()).equals(members)
                 && learners.size() <= maxLearners) {
+            check(
+                    target != null && permittedRelease.test(target),
+                    () -> "entry " + committed.size() + " changes the release to " + target + " unasked");
             clusterVersion = target;
             lastReleaseChange = committed.size();
             releaseChanges++;
@@ -431,6 +435,11 @@ final class ReferenceLog {
     /// Returns the index of the last entry that changed the release on request, or 0 if there is none.
     long lastReleaseChange() {
         return lastReleaseChange;
+    }
+
+    /// Restricts the versions that a change of release may set from now on.
+    void permitReleaseChanges(Predicate<Version> permitted) {
+        permittedRelease = permitted;
     }
 
     int releaseChanges() {

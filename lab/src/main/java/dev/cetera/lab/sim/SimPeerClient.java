@@ -105,9 +105,7 @@ final class SimPeerClient implements PeerClient {
     public CompletableFuture<Versions> versions(Member member) {
         return send(member.peerUrls().getFirst(), (peer, response) -> {
             // Omit the program name, so that members propose plaintext passwords, as the reference log expects.
-            var own = peer.engine().versions();
-            response.complete(
-                    new Versions(own.server(), own.cluster(), "", own.newest(), own.ready(), own.peersEtcd()));
+            response.complete(peer.engine().versions().withProgram(""));
         });
     }
 

@@ -49,6 +49,7 @@ class ClusterSimulationTest {
                 "promotions",
                 "lease checkpoints",
                 "downgrades",
+                "automatic upgrades",
                 "release changes")) {
             assertThat(sum.of("events", event)).as(event).isPositive();
         }

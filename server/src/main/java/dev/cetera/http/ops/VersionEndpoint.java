@@ -28,16 +28,20 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     }
 
     static VersionEndpoint forClients(Node node) {
-        return new VersionEndpoint(node::release, node::clusterVersion, () -> "");
+        return new VersionEndpoint(node::reportedRelease, node::clusterVersion, () -> "");
     }
 
-    /// Returns the endpoint for the peer port.
+    /// Returns the endpoint for the peer port. Its server version is always the presented release: at a higher one, an
+    /// etcd leader would raise the cluster version without checking that the data fits.
     ///
     /// @param certificateRejection why peers that require a certificate would reject this member's, or empty
     public static VersionEndpoint forPeers(Node node, Supplier<String> certificateRejection) {
         return new VersionEndpoint(node::release, node::clusterVersion, () -> {
             var rejection = Feature.TRUSTED_CA_REQUIRES_CERTS.in(node.release()) ? "" : certificateRejection.get();
+            var reported = node.reportedRelease();
             return peerFields(node.readyVersion(), node.lowestEtcdRelease())
+                    + field("reported", reported.equals(node.release()) ? null : reported)
+                    + field("autoUpgrade", node.autoUpgradeRelease())
                     + (rejection.isEmpty() ? "" : ",\"certificateRejection\":" + new JsonPrimitive(rejection));
         });
     }
@@ -46,7 +50,11 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     private static String peerFields(@Nullable Version ready, @Nullable Version etcd) {
         return PROGRAM + ",\"newest\":\"" + Releases.NEWEST.text() + "\",\"ready\":\""
                 + (ready == null ? "" : ready.text()) + "\""
-                + (etcd == null ? "" : ",\"peersEtcd\":\"" + etcd.text() + "\"");
+                + field("peersEtcd", etcd);
+    }
+
+    private static String field(String name, @Nullable Version value) {
+        return value == null ? "" : ",\"" + name + "\":\"" + value.text() + "\"";
     }
 
     /// Returns the endpoint for a member that has not opened its data directory yet.

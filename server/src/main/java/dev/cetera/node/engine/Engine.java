@@ -60,6 +60,7 @@ import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.node.task.BackgroundTasks;
 import dev.cetera.node.task.DivergenceCheck;
+import dev.cetera.node.task.ReleaseUpgrader;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Raft;
@@ -249,6 +250,7 @@ public final class Engine implements RaftReceiver {
                 proposer,
                 this::linearize,
                 peerReleases,
+                new ReleaseUpgrader.Reports(() -> peerReleases.fetchAll(versions()), this::confState),
                 environment);
         var successorCheck = new SuccessorCheck(config, memberId, clusterId, environment, this::fail);
         this.removalHandler = new RemovalHandler(() -> successorCheck.removed(members.now()));
@@ -470,7 +472,18 @@ public final class Engine implements RaftReceiver {
     /// Returns what this member reports to its peers about releases.
     public PeerClient.Versions versions() {
         return PeerClient.Versions.ofCetera(
-                release(), membership().version(), readyVersion(), peerReleases.lowestEtcd());
+                        release(), membership().version(), readyVersion(), peerReleases.lowestEtcd())
+                .withUpgrade(reportedRelease(), config.autoUpgradeRelease());
+    }
+
+    /// See [PresentedRelease#reported].
+    public Version reportedRelease() {
+        return release.reported();
+    }
+
+    /// See [ReleaseUpgrader#abandonKeptRelease].
+    public void abandonKeptRelease() {
+        backgroundTasks.releaseUpgrader().abandonKeptRelease();
     }
 
     public PeerReleases peerReleases() {

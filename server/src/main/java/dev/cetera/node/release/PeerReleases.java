@@ -127,6 +127,21 @@ public final class PeerReleases implements ReleaseSource {
         return completion.settled() || time.nanos() - completion.nanos() < RETRY_NANOS;
     }
 
+    /// Requests the reports of the connected members, bypassing the cache. The future never fails.
+    ///
+    /// @param own this member's report
+    /// @return the reports of this member and of all others that respond, by member ID
+    public CompletableFuture<Map<Long, PeerClient.Versions>> fetchAll(PeerClient.Versions own) {
+        var fetched =
+                new ConcurrentHashMap<>(Map.of(memberId, own.withCertificateRejection(client.certificateRejection())));
+        var requests = members.get().members().stream()
+                .filter(member -> member.id() != memberId
+                        && transport.activeSince(member.id()).isPresent())
+                .map(member -> client.versions(member).thenAccept(versions -> fetched.put(member.id(), versions)))
+                .toArray(CompletableFuture[]::new);
+        return CompletableFuture.allOf(requests).handle((_, _) -> fetched);
+    }
+
     /// Returns the lowest release that the etcd members last reported, or null if none is known.
     public @Nullable Version lowestEtcd() {
         return lowest(reports(members.get().members()).map(PeerClient.Versions::etcdRelease));

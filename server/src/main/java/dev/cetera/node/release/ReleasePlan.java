@@ -2,8 +2,10 @@ package dev.cetera.node.release;
 
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.ceterapb.MemberRelease;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.cluster.VersionRequirements;
 import dev.cetera.node.spi.PeerClient.Versions;
@@ -31,12 +33,23 @@ public final class ReleasePlan {
 
         /// Enables etcd's downgrade protocol, or cancels it if the target is null.
         record SetDowngrade(@Nullable Version target) implements Step {}
+
+        /// Returns the request that takes this step, which was planned for the membership `now`.
+        default InternalRaftRequest.Builder request(Membership now) {
+            return switch (this) {
+                case SetDowngrade(var target) -> Members.setDowngrade(target);
+                case SetVersion(var version, boolean conditional) ->
+                    conditional ? Members.setVersionIf(now, version) : Members.setVersionV3(version);
+            };
+        }
     }
 
     /// The report of a member that responded.
     ///
     /// @param newest the highest cluster version at which it can run
-    private record Report(Member member, Version release, Version newest, boolean follows, String ready) {
+    /// @param reported the server version that its clients see
+    private record Report(
+            Member member, Version release, Version newest, boolean follows, String ready, Version reported) {
         Version minor() {
             return release.withoutPatch();
         }
@@ -88,8 +101,14 @@ public final class ReleasePlan {
         var release = response == null ? null : Version.parse(response.server());
         if (response != null && release != null) {
             var newest = Objects.requireNonNullElse(Version.parse(response.newest()), release);
-            reports.add(
-                    new Report(member, release, newest.withoutPatch(), response.followsCluster(), response.ready()));
+            var reported = Objects.requireNonNullElse(Version.parse(response.reported()), release);
+            reports.add(new Report(
+                    member, release, newest.withoutPatch(), response.followsCluster(), response.ready(), reported));
+            var automatic = Version.parse(response.autoUpgrade());
+            if (downgrade && automatic != null && isBelow(target, automatic.withoutPatch())) {
+                obstacles.add("member " + name(member) + " has --auto-upgrade-release=" + automatic.shortText()
+                        + ", which could undo the downgrade; restart it without that setting");
+            }
         }
     }
 
@@ -206,7 +225,13 @@ public final class ReleasePlan {
         if (report.follows() && !isBelow(report.newest(), target)) {
             boolean ready =
                     report.ready().equals(current.text()) && report.minor().equals(current);
-            return ready || !current.equals(target) ? "" : "is saving a snapshot";
+            if (!current.equals(target)) {
+                return "";
+            }
+            boolean keeps = downgrade
+                    && now.downgradeTarget() == null
+                    && isBelow(target, report.reported().withoutPatch());
+            return !ready ? "is saving a snapshot" : keeps ? "still reports release " + report.reported() : "";
         }
         if (report.follows()) {
             return "must be restarted with a Cetera that supports " + target.shortText();
@@ -228,7 +253,8 @@ public final class ReleasePlan {
         return VersionPolicy.isUpgrade(one, other);
     }
 
-    private static String name(Member member) {
+    /// Returns how messages name a member.
+    public static String name(Member member) {
         return member.name().isEmpty() ? MemberId.text(member.id()) : member.name();
     }
 }

@@ -6,20 +6,17 @@ import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.auth.Authorization;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
-import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.version.Feature;
-import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import org.jspecify.annotations.Nullable;
 
 /// Handles etcd's Downgrade call. It only records the target; the leader then lowers the cluster version, and ends the
-/// downgrade when all members run the target. Thread-safe: stateless.
+/// downgrade when all members have restarted at the target. After a cancellation, the members restore the version in
+/// the background. Thread-safe: stateless.
 final class DowngradeRequests {
-    private static final Log LOG = Log.of("etcdserver");
-
     private final Engine engine;
     private final RaftRequests requests;
 
@@ -57,14 +54,9 @@ final class DowngradeRequests {
     }
 
     private void cancel(Membership now, Callback<DowngradeResponse> callback) {
-        var version = now.version();
-        if (version != null && VersionPolicy.isUpgrade(version, Releases.NEWEST.withoutPatch())) {
-            LOG.notice("cancelling a downgrade does not raise the cluster version " + version.shortText()
-                    + "; 'ceteractl cluster upgrade' does");
-        }
         if (now.downgradeTarget() != null) {
             propose(null, now, callback);
-        } else if (Feature.DOWNGRADE.in(engine.release())) {
+        } else if (Feature.DOWNGRADE.in(engine.reportedRelease())) {
             callback.done(response(now));
         } else {
             callback.refused(Refusal.NO_INFLIGHT_DOWNGRADE);
@@ -86,7 +78,9 @@ final class DowngradeRequests {
     /// Like the result of a cancellation, the format follows the release, which is ahead of a provisional version.
     private DowngradeResponse response(Membership now) {
         var version = now.version();
-        var text = version == null ? "" : Feature.DOWNGRADE.in(engine.release()) ? version.shortText() : version.text();
+        var text = version == null
+                ? ""
+                : Feature.DOWNGRADE.in(engine.reportedRelease()) ? version.shortText() : version.text();
         return DowngradeResponse.newBuilder().setVersion(text).build();
     }
 }

@@ -253,6 +253,16 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public Version reportedRelease() {
+        return engine.reportedRelease();
+    }
+
+    @Override
+    public @Nullable Version autoUpgradeRelease() {
+        return engine.config().autoUpgradeRelease();
+    }
+
+    @Override
     public @Nullable Version readyVersion() {
         return engine.readyVersion();
     }

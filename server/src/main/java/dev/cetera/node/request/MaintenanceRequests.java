@@ -87,13 +87,13 @@ final class MaintenanceRequests {
         var target = engine.membership().downgradeTarget();
         // Also reported during a downgrade to 3.5: operators wait for the storage version before they replace etcd
         // members.
-        if (Feature.STORAGE_STATUS.in(engine.release()) || target != null) {
+        if (Feature.STORAGE_STATUS.in(engine.reportedRelease()) || target != null) {
             response.setStorageVersion(version == null ? "" : version.text())
                     .setDowngradeInfo(DowngradeInfo.newBuilder()
                             .setEnabled(target != null)
                             .setTargetVersion(target == null ? "" : target.text()));
         }
-        if (Feature.STORAGE_STATUS.in(engine.release())) {
+        if (Feature.STORAGE_STATUS.in(engine.reportedRelease())) {
             response.setDbSizeQuota(engine.config().shownQuotaBytes());
         }
         if (status.leader() == 0) {

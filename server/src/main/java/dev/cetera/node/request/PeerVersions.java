@@ -4,9 +4,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /// Fetches the other members' versions, without caching. Members that are not connected are not waited for and report
@@ -36,18 +34,6 @@ final class PeerVersions {
             any = any.thenCombine(reportMatches(member, predicate), Boolean::logicalOr);
         }
         return any;
-    }
-
-    /// Returns the reports of this member and of all others that respond, by member ID.
-    CompletableFuture<Map<Long, PeerClient.Versions>> ofAllMembers() {
-        var own = engine.versions().withCertificateRejection(engine.peers().certificateRejection());
-        var responses = new ConcurrentHashMap<>(Map.of(engine.memberId(), own));
-        var requests = others().stream()
-                .filter(member -> engine.link().activeSince(member.id()).isPresent())
-                .map(member ->
-                        engine.peers().versions(member).thenAccept(versions -> responses.put(member.id(), versions)))
-                .toArray(CompletableFuture[]::new);
-        return CompletableFuture.allOf(requests).handle((_, _) -> responses);
     }
 
     private List<Member> others() {

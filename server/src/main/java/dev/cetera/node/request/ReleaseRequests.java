@@ -4,8 +4,6 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.auth.Authorization;
-import dev.cetera.cluster.Members;
-import dev.cetera.cluster.Membership;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
@@ -38,8 +36,8 @@ final class ReleaseRequests {
             return;
         }
         requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
-            var _ = new PeerVersions(engine)
-                    .ofAllMembers()
+            var _ = engine.peerReleases()
+                    .fetchAll(engine.versions())
                     .thenAccept(responses -> step(request, release.withoutPatch(), responses, callback))
                     .exceptionally(bug -> {
                         LOG.error("failed to plan the change of release (" + bug + ")");
@@ -61,33 +59,18 @@ final class ReleaseRequests {
                 .addAllWarnings(warnings(engine.release(), target, hasV2Content))
                 .build();
         var step = plan.step();
+        if (!request.getDryRun() && response.getObstaclesCount() == 0) {
+            // The request replaces any downgrade by etcd's protocol, whose end must not restore the earlier version.
+            engine.abandonKeptRelease();
+        }
         if (step == null || request.getDryRun()) {
             callback.done(response);
             return;
         }
         LOG.notice("changing the release to " + target.shortText() + " on request: " + response.getStep());
-        propose(step, now, response, callback);
-    }
-
-    /// Proposes a step. A failed precondition is not an error: the client's next call reports the cause.
-    private void propose(
-            ReleasePlan.Step step,
-            Membership now,
-            ChangeReleaseResponse response,
-            Callback<ChangeReleaseResponse> callback) {
-        var proposer = engine.proposer();
-        switch (step) {
-            case ReleasePlan.Step.SetDowngrade(var target) ->
-                proposer.proposeInternal(Members.setDowngrade(target), then(callback, response));
-            case ReleasePlan.Step.SetVersion(var version, boolean conditional) -> {
-                var request = conditional ? Members.setVersionIf(now, version) : Members.setVersionV3(version);
-                proposer.proposeInternal(request, then(callback, response));
-            }
-        }
-    }
-
-    private static <T> Callback<T> then(Callback<ChangeReleaseResponse> callback, ChangeReleaseResponse response) {
-        return Callback.onTheWayTo(callback, _ -> callback.done(response));
+        // A failed precondition is not an error: the client's next call reports the cause.
+        engine.proposer()
+                .proposeInternal(step.request(now), Callback.onTheWayTo(callback, _ -> callback.done(response)));
     }
 
     private List<String> warnings(Version from, Version to, boolean hasV2Content) {

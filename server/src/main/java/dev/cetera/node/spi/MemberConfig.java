@@ -149,6 +149,11 @@ public record MemberConfig(
         return Objects.requireNonNull(Releases.named(settings.get(MemberSetting.INITIAL_CLUSTER_RELEASE)));
     }
 
+    /// Returns the release to which this member lets the cluster version rise, or null if it does not.
+    public @Nullable Version autoUpgradeRelease() {
+        return Releases.named(settings.get(MemberSetting.AUTO_UPGRADE_RELEASE));
+    }
+
     /// Returns a copy with the defaults of a release for the flags that were not given.
     public MemberConfig withDefaultsOf(Version release) {
         var defaults = new ReleaseDefaults(settings, release);

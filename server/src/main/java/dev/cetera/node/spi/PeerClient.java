@@ -40,6 +40,8 @@ public interface PeerClient {
     /// @param ready the cluster version for which etcd can take over its directory; empty if none or unknown
     /// @param peersEtcd the lowest known release of its etcd peers; empty if it knows none
     /// @param certificateRejection its [PeerClient#certificateRejection], at releases that require no certificate
+    /// @param reported the server version that its clients see, if that is higher than `server`; otherwise empty
+    /// @param autoUpgrade the release of its `--auto-upgrade-release`; empty if it has none
     record Versions(
             String server,
             String cluster,
@@ -47,15 +49,40 @@ public interface PeerClient {
             String newest,
             String ready,
             String peersEtcd,
-            String certificateRejection) {
+            String certificateRejection,
+            String reported,
+            String autoUpgrade) {
         private static final String CETERA = "cetera";
 
         public Versions(String server, String cluster, String program, String newest, String ready, String peersEtcd) {
-            this(server, cluster, program, newest, ready, peersEtcd, "");
+            this(server, cluster, program, newest, ready, peersEtcd, "", "", "");
         }
 
         public Versions withCertificateRejection(String rejection) {
-            return new Versions(server, cluster, program, newest, ready, peersEtcd, rejection);
+            return new Versions(server, cluster, program, newest, ready, peersEtcd, rejection, reported, autoUpgrade);
+        }
+
+        public Versions withProgram(String other) {
+            return new Versions(
+                    server, cluster, other, newest, ready, peersEtcd, certificateRejection, reported, autoUpgrade);
+        }
+
+        public Versions withUpgrade(Version reportedRelease, @Nullable Version autoUpgradeRelease) {
+            return new Versions(
+                    server,
+                    cluster,
+                    program,
+                    newest,
+                    ready,
+                    peersEtcd,
+                    certificateRejection,
+                    reportedRelease.text().equals(server) ? "" : reportedRelease.text(),
+                    autoUpgradeRelease == null ? "" : autoUpgradeRelease.text());
+        }
+
+        /// Returns the server version that the member's clients see, up to which it lets the cluster version rise.
+        public String serverForClients() {
+            return reported.isEmpty() ? server : reported;
         }
 
         public static Versions ofCetera(

@@ -43,6 +43,7 @@ public final class BackgroundTasks {
     private final V2KeyExpiry v2KeyExpiry;
     private final AttributePublisher attributePublisher;
     private final VersionMonitor versions;
+    private final ReleaseUpgrader releaseUpgrader;
     private final AutoCompaction compaction;
 
     public BackgroundTasks(
@@ -54,6 +55,7 @@ public final class BackgroundTasks {
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
             PeerReleases peerReleases,
+            ReleaseUpgrader.Reports reports,
             NodeEnvironment around) {
         this.time = around.time();
         this.leaseCheckpointer = new LeaseCheckpointer(
@@ -93,6 +95,8 @@ public final class BackgroundTasks {
                 linearize,
                 around.release(),
                 config.settings().get(MemberSetting.DOWNGRADE_CHECK_TIME).toNanos());
+        this.releaseUpgrader = new ReleaseUpgrader(
+                memberId, config.autoUpgradeRelease(), machine, reports, proposer, linearize, around.release(), time);
         this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
     }
 
@@ -102,6 +106,10 @@ public final class BackgroundTasks {
 
     public LeaderForwarder leaderForwarder() {
         return leaderForwarder;
+    }
+
+    public ReleaseUpgrader releaseUpgrader() {
+        return releaseUpgrader;
     }
 
     public boolean isPublished() {
@@ -148,7 +156,7 @@ public final class BackgroundTasks {
         leaseCheckpointer.check(nowNanos);
         v2KeyExpiry.check();
         attributePublisher.publishIfNeeded();
-        versions.check();
+        checkVersions();
     }
 
     /// Notifies the tasks that this member leads a new term and is the lease primary.
@@ -171,15 +179,27 @@ public final class BackgroundTasks {
 
     /// Notifies the tasks that member attributes, the cluster version or the downgrade state may have changed.
     public void clusterChanged() {
-        attributePublisher.followCluster();
+        followCluster();
         attributePublisher.publishIfNeeded();
-        versions.check();
+        checkVersions();
     }
 
     /// Notifies the tasks that a snapshot has replaced the membership.
     public void membersLoaded(Membership members) {
         attributePublisher.loaded(members);
+        followCluster();
+    }
+
+    private void followCluster() {
+        releaseUpgrader.keepReleaseIfDowngrading();
         attributePublisher.followCluster();
+    }
+
+    private void checkVersions() {
+        versions.check();
+        if (isPublished()) {
+            releaseUpgrader.check();
+        }
     }
 
     public void close() {

@@ -16,6 +16,7 @@ import dev.cetera.node.spi.PeerException;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
+import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
@@ -29,11 +30,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the leader request every member's release, and propose the cluster version that [VersionPolicy] derives from
-/// them. It also ends a downgrade once all members run its target.
+/// them. It also ends a downgrade once all members report its target to their clients.
 ///
-/// Cetera members present the cluster version as their release, so a cluster with a Cetera member never upgrades by
-/// itself. The operator may change the version at any time, so a decision holds only for the version and the term of
-/// its round.
+/// Cetera members present the cluster version as their release, so only [ReleaseUpgrader] or the operator upgrades a
+/// cluster with a Cetera member. They may change the version at any time, so a decision holds only for the version and
+/// the term of its round.
 ///
 /// Thread-safe: an atomic admits one round of requests at a time.
 final class VersionMonitor {
@@ -52,7 +53,7 @@ final class VersionMonitor {
     private final TimeSource time;
     private final Supplier<Status> status;
     private final Proposer proposer;
-    private final Supplier<Version> presented;
+    private final PresentedRelease presented;
     private final Consumer<Callback<Long>> linearize;
     private final RetryGuard adoption = new RetryGuard();
     private final long downgradeCheckNanos;
@@ -83,7 +84,7 @@ final class VersionMonitor {
             Supplier<Status> status,
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
-            Supplier<Version> presented,
+            PresentedRelease presented,
             long downgradeCheckNanos) {
         this.memberId = memberId;
         this.members = members;
@@ -173,18 +174,25 @@ final class VersionMonitor {
     /// The release of one member.
     ///
     /// @param text the release, or null if the request failed
-    record Release(long member, @Nullable String text) {}
+    /// @param reported the server version that its clients see, or null if the request failed
+    record Release(
+            long member, @Nullable String text, @Nullable String reported) {
+        Release(long member, @Nullable String text) {
+            this(member, text, text);
+        }
+    }
 
     private CompletableFuture<Release> release(Member member, @Nullable Version cluster) {
         if (member.id() == memberId) {
-            return CompletableFuture.completedFuture(
-                    new Release(memberId, ownRelease().text()));
+            return CompletableFuture.completedFuture(new Release(
+                    memberId, ownRelease().text(), presented.reported().text()));
         }
         return peerClient.versions(member).handle((versions, failed) -> {
             if (versions != null) {
                 return new Release(
                         member.id(),
-                        isCatchingUp(versions, cluster) ? ownRelease().text() : lastPatchIfCetera(versions));
+                        isCatchingUp(versions, cluster) ? ownRelease().text() : lastPatchIfCetera(versions),
+                        versions.serverForClients());
             }
             LOG.warning("cannot get the version of member " + MemberId.text(member.id()) + " ("
                     + PeerException.of(failed).getMessage() + ")");
@@ -311,7 +319,7 @@ final class VersionMonitor {
     }
 
     private static boolean runs(Release release, Version target) {
-        var version = release.text() == null ? null : Version.parse(release.text());
+        var version = release.reported() == null ? null : Version.parse(release.reported());
         return version != null && version.withoutPatch().equals(target);
     }
 }

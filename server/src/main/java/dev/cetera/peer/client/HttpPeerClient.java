@@ -134,7 +134,9 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("newest")),
                     text(object.get("ready")),
                     text(object.get("peersEtcd")),
-                    text(object.get("certificateRejection")));
+                    text(object.get("certificateRejection")),
+                    text(object.get("reported")),
+                    text(object.get("autoUpgrade")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
                     + MemberId.text(member.id()) + " (malformed version response: " + shown(reply) + ")");

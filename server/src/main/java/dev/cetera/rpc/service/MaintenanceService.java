@@ -94,7 +94,7 @@ final class MaintenanceService {
                 callback,
                 done -> done.toBuilder()
                         .setHeader(headers.complete(done.getHeader()))
-                        .setVersion(node.release().text())
+                        .setVersion(node.reportedRelease().text())
                         .build()));
     }
 

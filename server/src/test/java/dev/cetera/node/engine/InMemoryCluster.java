@@ -551,15 +551,7 @@ public final class InMemoryCluster implements AutoCloseable {
                 var own = one.engine().versions();
                 var fixed = fixedReleases.get(member.id());
                 return CompletableFuture.completedFuture(
-                        fixed != null
-                                ? new Versions(fixed, own.cluster())
-                                : new Versions(
-                                        own.server(),
-                                        own.cluster(),
-                                        program,
-                                        own.newest(),
-                                        own.ready(),
-                                        own.peersEtcd()));
+                        fixed != null ? new Versions(fixed, own.cluster()) : own.withProgram(program));
             }
             return CompletableFuture.completedFuture(new Versions(release, clusterVersion, program));
         }

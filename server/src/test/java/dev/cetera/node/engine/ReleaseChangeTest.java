@@ -6,6 +6,9 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.ceterapb.MemberRelease;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeRequest.DowngradeAction;
+import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
 import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
@@ -15,6 +18,7 @@ import dev.cetera.apply.StoredCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.entry.EntryPayload;
+import dev.cetera.logs.LogLines;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.InMemoryCluster.One;
 import dev.cetera.node.engine.SteppedEngine.Kept;
@@ -102,6 +106,34 @@ class ReleaseChangeTest {
         return response.getMembersList().stream()
                 .map(MemberRelease::getPending)
                 .filter(text -> !text.isEmpty())
+                .toList();
+    }
+
+    private static void restartWithAutoUpgrade(InMemoryCluster cluster, One one, String release) throws Exception {
+        one.configure("auto-upgrade-release", release);
+        restart(cluster, one);
+        cluster.pass(9_000);
+    }
+
+    private static void downgrade(InMemoryCluster cluster, DowngradeAction action, String target) throws Exception {
+        var response = new Kept<DowngradeResponse>();
+        cluster.leader()
+                .node()
+                .downgrade(
+                        DowngradeRequest.newBuilder()
+                                .setAction(action)
+                                .setVersion(target)
+                                .build(),
+                        response);
+        cluster.pass(9_000);
+        assertThat(response.values).hasSize(1);
+    }
+
+    /// Returns each member's cluster version and the server version that its clients see, such as `3.6/3.7`.
+    private static List<String> versions(InMemoryCluster cluster) {
+        return cluster.all.values().stream()
+                .map(one -> version(one).shortText() + "/"
+                        + one.engine().reportedRelease().shortText())
                 .toList();
     }
 
@@ -405,6 +437,143 @@ class ReleaseChangeTest {
             assertThat(call(cluster, request).getComplete()).isTrue();
             assertThat(call(cluster, request(cluster, "3.4")).getObstaclesList())
                     .hasSize(1);
+        }
+    }
+
+    @Test
+    void theVersionRisesToTheLowestSettingOnceEveryMemberHasOne() throws Exception {
+        try (var cluster = started("3.4", THREE);
+                var log = new LogLines("etcdserver")) {
+            restartWithAutoUpgrade(cluster, cluster.one("a"), "latest");
+            restartWithAutoUpgrade(cluster, cluster.one("b"), "3.6");
+            assertThat(versions(cluster)).containsExactly("3.4/3.7", "3.4/3.6", "3.4/3.4");
+            assertThat(cluster.one("a").engine().versions().server())
+                    .as("what an etcd leader sees")
+                    .startsWith("3.4.");
+            assertThat(log.lines)
+                    .contains("the cluster version stays at 3.4: member c has no higher --auto-upgrade-release");
+
+            cluster.reportsVersion = one -> !one.name.equals("b");
+            restartWithAutoUpgrade(cluster, cluster.one("c"), "latest");
+            assertThat(version(cluster.leader())).isEqualTo(version("3.4"));
+            cluster.reportsVersion = _ -> true;
+            cluster.pass(5_000);
+            assertThat(versions(cluster)).containsExactly("3.6/3.7", "3.6/3.6", "3.6/3.7");
+        }
+    }
+
+    @Test
+    void anAutomaticUpgradeWaitsForAnEtcdMember() throws Exception {
+        try (var cluster = started("3.6", THREE)) {
+            long etcd = cluster.one("c").id();
+            cluster.fixedReleases.put(etcd, "3.6.18");
+            restartWithAutoUpgrade(cluster, cluster.one("a"), "latest");
+            restartWithAutoUpgrade(cluster, cluster.one("b"), "latest");
+            assertThat(version(cluster.leader())).isEqualTo(version("3.6"));
+            cluster.fixedReleases.put(etcd, "3.7.5");
+            cluster.pass(5_000);
+            assertThat(versions(cluster)).containsOnly("3.7/3.7");
+        }
+    }
+
+    @Test
+    void anAutomaticUpgradeKeepsV2KeysAndWarnsOnce() throws Exception {
+        try (var cluster = started("3.5", ONE);
+                var log = new LogLines("etcdserver")) {
+            var one = cluster.leader();
+            v2(one, v2Put());
+            cluster.pass(200);
+            restartWithAutoUpgrade(cluster, one, "latest");
+            assertThat(version(one)).isEqualTo(version("3.5"));
+            assertThat(log.lines)
+                    .filteredOn(line -> line.startsWith("the cluster version stays at 3.5: the v2 store has keys"))
+                    .hasSize(1);
+
+            v2(one, V2Store.request(0, "DELETE").setPath(V2Store.KEYS + "/key"));
+            cluster.pass(5_000);
+            assertThat(version(one)).isEqualTo(version("3.7"));
+        }
+    }
+
+    @Test
+    void aMemberWithoutTheSettingNamesTheCommandOnce() throws Exception {
+        try (var log = new LogLines("etcdserver")) {
+            for (var release : List.of("3.6", "3.7")) {
+                try (var cluster = started(release, ONE)) {
+                    cluster.pass(20_000);
+                }
+            }
+            assertThat(log.lines)
+                    .filteredOn(line -> line.contains("could present"))
+                    .singleElement()
+                    .asString()
+                    .contains("presents release 3.6", "'ceteractl cluster upgrade 3.7'", "--auto-upgrade-release=3.7");
+        }
+    }
+
+    @Test
+    void theSettingIsAnObstacleToARequestedDowngrade() throws Exception {
+        try (var cluster = started("3.7", THREE)) {
+            restartWithAutoUpgrade(cluster, cluster.one("b"), "3.6");
+            assertThat(call(cluster, request(cluster, "3.5")).getObstaclesList())
+                    .singleElement()
+                    .asString()
+                    .startsWith("member b has --auto-upgrade-release=3.6");
+            change(cluster, "3.6");
+        }
+    }
+
+    @Test
+    void cancellingADowngradeRestoresTheVersionUnderAnotherLeader() throws Exception {
+        try (var cluster = started("3.7", THREE)) {
+            downgrade(cluster, DowngradeAction.ENABLE, "3.6");
+            var leader = cluster.leader();
+            cluster.cutOff(leader);
+            cluster.pass(5_000);
+            cluster.heal();
+            cluster.pass(5_000);
+            assertThat(cluster.leader()).isNotSameAs(leader);
+            assertThat(versions(cluster)).containsOnly("3.6/3.7");
+
+            downgrade(cluster, DowngradeAction.CANCEL, "");
+            assertThat(versions(cluster)).containsOnly("3.7/3.7");
+            change(cluster, "3.6");
+            cluster.pass(9_000);
+            assertThat(versions(cluster)).containsOnly("3.6/3.6");
+        }
+    }
+
+    @Test
+    void cancellingADowngradeKeepsTheLowerVersionOnceAMemberHasRestarted() throws Exception {
+        try (var cluster = started("3.7", THREE)) {
+            downgrade(cluster, DowngradeAction.ENABLE, "3.6");
+            restart(cluster, cluster.one("b"));
+            assertThat(versions(cluster)).containsExactly("3.6/3.7", "3.6/3.6", "3.6/3.7");
+            downgrade(cluster, DowngradeAction.CANCEL, "");
+            assertThat(versions(cluster)).containsOnly("3.6/3.6");
+        }
+    }
+
+    @Test
+    void withTheSettingADowngradeOutlastsRestartsUntilItIsCancelled() throws Exception {
+        try (var cluster = started("3.7", ONE)) {
+            downgrade(cluster, DowngradeAction.ENABLE, "3.6");
+            restartWithAutoUpgrade(cluster, cluster.leader(), "3.7");
+            assertThat(versions(cluster)).containsOnly("3.6/3.7");
+            downgrade(cluster, DowngradeAction.CANCEL, "");
+            assertThat(versions(cluster)).containsOnly("3.7/3.7");
+        }
+    }
+
+    @Test
+    void aRequestedDowngradeCompletesAnEnabledOne() throws Exception {
+        try (var cluster = started("3.7", THREE)) {
+            downgrade(cluster, DowngradeAction.ENABLE, "3.6");
+            var request = request(cluster, "3.6").setDowngrade(true);
+            assertThat(call(cluster, request).getStep()).isEqualTo("cancel the downgrade that is enabled");
+            assertThat(call(cluster, request).getComplete()).isTrue();
+            cluster.pass(9_000);
+            assertThat(versions(cluster)).containsOnly("3.6/3.6");
         }
     }
 }

@@ -153,7 +153,7 @@ class ReleaseInClusterTest {
     }
 
     @Test
-    void aDowngradeLowersTheReleaseTakesASnapshotAndEnds() throws Exception {
+    void aDowngradeLowersTheReleaseTakesASnapshotAndEndsWhenAllMembersHaveRestarted() throws Exception {
         try (var cluster = started("3.7", "3.7", "3.7")) {
             assertThat(downgrade(cluster, DowngradeAction.VALIDATE, "three").refusals)
                     .containsExactly(Refusal.WRONG_DOWNGRADE_VERSION_FORMAT);
@@ -168,12 +168,14 @@ class ReleaseInClusterTest {
 
             for (var release : List.of("3.6.18", "3.5.37")) {
                 long before = cluster.leader().engine().appliedIndex();
+                var earlier = cluster.leader().engine().release();
                 assertThat(downgrade(cluster, DowngradeAction.ENABLE, release).values)
                         .hasSize(1);
                 cluster.pass(15_000);
                 assertPresents(cluster, release);
                 for (var one : cluster.all.values()) {
-                    assertThat(one.engine().membership().downgradeTarget()).isNull();
+                    assertThat(one.engine().membership().downgradeTarget()).isNotNull();
+                    assertThat(one.engine().reportedRelease()).isEqualTo(earlier);
                     assertThat(one.engine().firstIndex())
                             .as("entries of the higher version are gone")
                             .isGreaterThan(before);
@@ -182,9 +184,13 @@ class ReleaseInClusterTest {
                     assertThat(one.engine().appliedIndex())
                             .as("index of the snapshot")
                             .isGreaterThan(before);
-                    assertThat(one.engine().release()).hasToString(release);
+                    assertThat(one.engine().reportedRelease()).hasToString(release);
                 }
                 cluster.untilLed();
+                cluster.pass(10_000);
+                assertThat(cluster.leader().engine().membership().downgradeTarget())
+                        .isNull();
+                assertPresents(cluster, release);
             }
             assertThat(downgrade(cluster, DowngradeAction.ENABLE, "3.4").refusals)
                     .containsExactly(Refusal.DOWNGRADE_NEEDS_NEWER_CLUSTER);

@@ -63,6 +63,13 @@ class DowngradeInteropTest {
 
         assertThat(Tools.etcdctl(endpoint, "downgrade", "validate", target))
                 .contains("Downgrade validate success, cluster version " + release);
+        mixed.expectCeteraRelease(release);
+        assertThat(Tools.etcdctl(endpoint, "downgrade", "enable", target)).contains("Downgrade enable success");
+        mixed.awaitRelease(target);
+        mixed.assertRelease();
+        assertThat(Tools.etcdctl(endpoint, "downgrade", "cancel")).contains("Downgrade cancel success");
+        mixed.awaitRelease(release);
+
         assertThat(Tools.etcdctl(endpoint, "downgrade", "enable", target)).contains("Downgrade enable success");
         mixed.awaitRelease(target);
         for (Member member : cluster.members()) {
@@ -71,6 +78,9 @@ class DowngradeInteropTest {
                     () -> member.logFrom(0).contains("The server is ready to downgrade"));
         }
 
+        // Like etcd, Cetera reports the lower release after its restart.
+        mixed.expectCeteraRelease(null);
+        mixed.replace(cetera, CETERA);
         mixed.replace(cluster.member(1), older);
         mixed.lead(leader);
         if (kind == Leader.CETERA) {

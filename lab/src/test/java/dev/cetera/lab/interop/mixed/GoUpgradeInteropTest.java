@@ -9,14 +9,17 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A rolling upgrade of the Go members of a cluster that also has a Cetera member.
+/// Rolling upgrades of clusters with Go members.
 ///
-/// Cetera never lets the release rise unasked, so it holds the cluster version back until `ceteractl cluster upgrade`.
+/// A Cetera member holds the cluster version back until `ceteractl cluster upgrade`, unless it has
+/// `--auto-upgrade-release`.
 @Tag("interop")
 class GoUpgradeInteropTest {
     @RegisterExtension
@@ -67,6 +70,27 @@ class GoUpgradeInteropTest {
         mixed.replace(cluster.member(0), newer);
         mixed.replace(cluster.member(0), CETERA);
         mixed.lead(cluster.member(0));
+        mixed.verify();
+    }
+
+    @Test
+    void aRollingChangeOfTheProgramAndOneSettingUpgrade36To37() throws Exception {
+        Program older = Program.etcd("3.6");
+        Program upgrading = CETERA.with(Map.of("ETCD_AUTO_UPGRADE_RELEASE", "3.7"));
+        Cluster cluster = Cluster.of(evidence.directory(), 3);
+        var mixed = MixedCluster.start(evidence, cluster, "3.6", List.of(older, older, older));
+        mixed.expectCeteraRelease("3.7");
+        mixed.replace(cluster.member(0), upgrading);
+        mixed.replace(cluster.member(1), upgrading);
+        Member last = cluster.member(2);
+        cluster.eventually(
+                "the log names the member that holds the version back",
+                () -> cluster.member(1).logFrom(0).contains("stays at 3.6: member " + last.name() + " runs etcd 3.6."));
+        mixed.assertRelease();
+
+        last.terminate();
+        last.start(upgrading);
+        mixed.awaitRelease("3.7");
         mixed.verify();
     }
 }

@@ -23,7 +23,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// A running cluster of Go and Cetera members under constant writes, with users and leases.
 ///
@@ -54,6 +56,9 @@ final class MixedCluster {
     private final Map<Member, Long> logOffsets = new HashMap<>();
 
     private String release;
+
+    /// The minor version that Cetera members report as their own, if it is not the cluster version.
+    private @Nullable String ceteraRelease;
 
     private MixedCluster(Cluster cluster, String release, Writers writers) {
         this.cluster = cluster;
@@ -168,13 +173,18 @@ final class MixedCluster {
         }
     }
 
+    /// Sets the minor version that Cetera members must report as their own; null stands for the cluster version.
+    void expectCeteraRelease(@Nullable String expected) {
+        ceteraRelease = expected;
+    }
+
     /// Checks that all members report the expected cluster version, and that Cetera presents its release.
     void assertRelease() throws Exception {
         for (Member member : cluster.running()) {
             var version = assertThat(member.get("/version").body()).as("/version of %s", member.name());
             version.contains(clusterVersionField());
             if (isCetera(member)) {
-                version.contains("\"etcdserver\":\"" + release + ".");
+                version.contains("\"etcdserver\":\"" + Objects.requireNonNullElse(ceteraRelease, release) + ".");
             }
         }
     }
