@@ -236,6 +236,11 @@ final class AutopilotInvariants {
         return restoredIds.contains(member);
     }
 
+    boolean isStray(AutopilotProcess process) {
+        var directory = directories.get(process);
+        return directory != null && directory.stray;
+    }
+
     boolean hasCluster() {
         return cluster != 0;
     }

@@ -94,7 +94,10 @@ final class AutopilotRecovery {
         target.configure(target.flags().withForce(false));
         restore(target, backup, newCluster(deployment.processes()), 0, true);
         procedure.after(15_000, () -> {
-            target.loseDisk();
+            // A fault may have destroyed it, and the process may be a member again.
+            if (invariants.isStray(target) || deployment.mayLose(target)) {
+                target.loseDisk();
+            }
         });
     }
 
