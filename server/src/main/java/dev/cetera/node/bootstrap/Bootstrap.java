@@ -264,12 +264,13 @@ public final class Bootstrap {
     private Result restart(V2Deprecation v2Deprecation) throws IOException {
         var snapshot = snapshots.newest(
                 meta -> Wal.isValidSnapshot(disk, config.logDir(), new Wal.SnapshotMark(meta.index(), meta.term())));
+        if (snapshot == null) {
+            snapshot = RestoreSnapshot.recreate(disk, config, snapshots);
+        }
         var v2Store = new V2Store();
         var members = new Members(v2Store, config.settings().get(MemberSetting.MAX_LEARNERS));
         if (snapshot != null) {
             recoverV2Store(snapshot, v2Store, members);
-        } else if (!disk.exists(config.backendFile())) {
-            requireNotRestored(Wal.validSnapshots(disk, config.logDir()));
         }
         boolean hadBackend = disk.exists(config.backendFile());
         var backend =
@@ -382,18 +383,6 @@ public final class Bootstrap {
         machine.loadMembership(membership);
         var meta = new SnapshotMeta(log.snapshot().index(), log.snapshot().term(), membership.confState());
         return new RecoveredState(log.hardState(), meta, log.evicted(), log.entries(), log.applied());
-    }
-
-    /// Fails if a restored member has lost both its backend and its snapshot. Restored keys exist only in the
-    /// backend, not in any entry, and only a restore records a snapshot of term 1 in the WAL. If the WAL survived
-    /// on another disk, it would be replayed on an empty store, and this member would silently diverge.
-    private void requireNotRestored(List<Wal.SnapshotMark> marks) throws StartException {
-        if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
-            throw StartException.damaged(
-                    "this member was restored from a backup, and its keys are lost: found neither "
-                            + config.backendFile() + " nor the snapshot that the WAL in " + config.logDir()
-                            + " begins with; remove the member from its cluster and add it again, or restore the cluster again");
-        }
     }
 
     /// Drops the entries from the first one whose term is older than the snapshot's. They were in the log before a

@@ -276,17 +276,29 @@ class BootstrapTest {
                 .hasMessageContaining("/data/member/snap/db holds entries up to index 1099511627776: they do not");
     }
 
-    @Test
-    void aRestoredMemberOfWhichOnlyTheLogIsLeftIsRefused() throws Exception {
+    /// Returns a directory whose WAL records the snapshot of a restore, and which lacks that snapshot's file.
+    private static FakeDisk restoredWithoutSnapshotFile() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
-        // As a restored log has it; and one of etcd whose power failed before the snapshot's file was there.
         try (var wal = Wal.open(disk, SteppedEngine.WAL, Wal.SnapshotMark.NONE, (_, _) -> {}, new WalOptions(20_000))
                 .wal()) {
             wal.saveSnapshot(new Wal.SnapshotMark(1, 1));
         }
-        SteppedEngine.started(disk).close();
+        return disk;
+    }
 
+    @Test
+    void theLostSnapshotOfARestoreIsRecreatedSoThatNewMembersReceiveTheBackend() throws Exception {
+        var disk = restoredWithoutSnapshotFile();
+        SteppedEngine.started(disk).close();
+        var snapshot = Snapshots.load(disk, SteppedEngine.DB.resolveSibling("0000000000000001-0000000000000001.snap"));
+        assertThat(snapshot.meta().conf().voters()).hasSize(1);
+        SteppedEngine.started(disk).close();
+    }
+
+    @Test
+    void aRestoredMemberOfWhichOnlyTheLogIsLeftIsRefused() throws Exception {
+        var disk = restoredWithoutSnapshotFile();
         disk.delete(SteppedEngine.DB);
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> SteppedEngine.started(disk))
