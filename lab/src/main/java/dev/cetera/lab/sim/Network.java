@@ -341,7 +341,7 @@ final class Network {
                     return;
                 }
                 // A connecting peer announces its URLs, so that a member without a log can reply.
-                Objects.requireNonNull(outgoings.get(to)).remotes.putIfAbsent(message.from(), sender);
+                Objects.requireNonNull(outgoings.get(to)).remotes.put(message.from(), sender);
                 if (inbound.receive(message)) {
                     tap.arriving(message);
                 } else {

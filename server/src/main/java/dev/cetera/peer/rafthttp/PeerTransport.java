@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One member's side of the peer protocol. It is created before the member, which takes it as a dependency, and accepts
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe; only [#close] blocks.
 public final class PeerTransport implements RaftTransport, AutoCloseable {
+    private static final int MAX_REMOTE_URLS = 16;
+
     /// The maximum number of remotes. Any sender that knows the cluster ID can become one, and few are ever needed.
     private static final int MAX_REMOTES = 64;
 
@@ -238,19 +241,28 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     }
 
     /// Adds a remote from a request's headers or a fetched member list. Does nothing if the ID is already a peer.
+    /// A known remote gains the URLs: it may have moved, or announce others than those at which it is reached.
     synchronized void addRemote(long id, List<String> peerUrls) {
         var current = peerContext;
         if (current == null || closed || id == 0 || id == current.inbound().memberId()) {
             return;
         }
-        if (peers.containsKey(id)
-                || remotes.containsKey(id)
-                || current.inbound().membership().isRemoved(id)) {
+        if (peers.containsKey(id) || current.inbound().membership().isRemoved(id)) {
             return;
         }
         var urls = PeerUrl.parseAll(peerUrls);
+        var known = remotes.get(id);
         if (urls == null) {
             log.merged("rejected the peer URLs of " + Long.toHexString(id) + ": " + peerUrls);
+        } else if (known != null) {
+            var all = Stream.concat(known.urls().stream(), urls.stream())
+                    .distinct()
+                    .toList();
+            if (!known.urls().containsAll(urls) && all.size() <= MAX_REMOTE_URLS) {
+                remotes.put(
+                        id, new Remote(id, all, current, eventLoops.members().next()));
+                known.close();
+            }
         } else if (remotes.size() == MAX_REMOTES) {
             log.merged("rejected a new remote: the limit is " + MAX_REMOTES);
         } else {

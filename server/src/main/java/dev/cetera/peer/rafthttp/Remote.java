@@ -29,6 +29,10 @@ final class Remote {
         pipeline = new Pipeline(id, status, new UrlPicker(urls), peerContext, loop);
     }
 
+    List<PeerUrl> urls() {
+        return urls;
+    }
+
     Member member() {
         return Member.of(id, urls.stream().map(PeerUrl::toString).toList(), "");
     }

@@ -164,6 +164,21 @@ final class PeerTransportTest {
     }
 
     @Test
+    void aRemoteThatHasMovedIsReachedAtTheUrlThatItAnnounces() {
+        var one = member(1);
+        var two = member(2);
+        two.start(two.asMember());
+        two.peers.addRemote(1, List.of("http://127.0.0.1:1"));
+        one.start(one.asMember(), two.asMember());
+        one.peers.send(List.of(new Message.Heartbeat(2, 1, 3, 0, Message.NO_CONTEXT)));
+        await("posted", SOON, () -> two.inbound.received.size() == 1);
+        await("the response arrives", SOON, () -> {
+            two.peers.send(List.of(new Message.HeartbeatReply(1, 2, 3, Message.NO_CONTEXT)));
+            return !one.inbound.received.isEmpty();
+        });
+    }
+
+    @Test
     void streamsComeBackAfterARestart() throws Exception {
         var one = member(1);
         var two = member(2);
