@@ -77,8 +77,11 @@ final class HistoryRecorder {
             recorded = members;
             var merged = history.with(members);
             history = merged.without(known -> known.getName().isEmpty()
-                    && (engine.membership().isRemoved(known.getID())
-                            || members.stream().anyMatch(member -> member.id() == known.getID() && member.started())));
+                            && (engine.membership().isRemoved(known.getID())
+                                    || members.stream()
+                                            .anyMatch(member -> member.id() == known.getID() && member.started())))
+                    // The dropped entries may have replaced those of --join.
+                    .with(ClusterHistory.ofFlags(engine.config()));
         }
         if (!writing && now - nextWriteNanos >= 0) {
             var next = mergeClaims();

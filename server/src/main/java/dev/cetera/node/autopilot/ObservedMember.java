@@ -5,6 +5,7 @@ import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A member as one round of queries has found it. Immutable.
@@ -18,6 +19,14 @@ record ObservedMember(Member member, @Nullable MemberReport report, long lag, bo
 
     ObservedMember(Member member, @Nullable MemberReport report, long lag) {
         this(member, report, lag, false);
+    }
+
+    ObservedMember withNameIfMissing(String name) {
+        if (member.started() || name.isEmpty()) {
+            return this;
+        }
+        var named = new Member(member.id(), member.peerUrls(), name, List.of(), member.learner());
+        return new ObservedMember(named, report, lag, cutOff);
     }
 
     long id() {

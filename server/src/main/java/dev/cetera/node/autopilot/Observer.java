@@ -8,9 +8,11 @@ import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.version.Feature;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Reports this member's state to its peers, and collects theirs. It also works without `--autopilot`, for the cluster
 /// status. Thread-safe: stateless.
@@ -70,7 +72,7 @@ public final class Observer {
         long commit = engine.status().commit();
         var membership = engine.membership();
         var members = membership.members().stream()
-                .map(member -> observe(named(member), commit))
+                .map(member -> observe(member, commit))
                 .toList();
         var confirmed = candidates.stream().map(this::confirm).toList();
         return CompletableFutures.all(members)
@@ -79,20 +81,25 @@ public final class Observer {
                         (observed, waiting) -> new Observation(
                                 engine.memberId(),
                                 engine.status().leader(),
-                                observed,
+                                withNames(observed),
                                 membership.removed(),
                                 learnerLimit(),
                                 waiting,
                                 engine.machine().alarms().list()));
     }
 
-    /// Restores the name under which a member was added. Snapshots contain only the names that are published.
-    private Member named(Member member) {
-        return history.get().members().stream()
-                .filter(known -> !member.started() && known.getID() == member.id())
-                .findFirst()
-                .map(known -> new Member(member.id(), member.peerUrls(), known.getName(), List.of(), member.learner()))
-                .orElse(member);
+    /// Restores the names under which members were added, from the history of any member. Snapshots contain only the
+    /// names that are published.
+    private static List<ObservedMember> withNames(List<ObservedMember> observed) {
+        var names = new HashMap<Long, String>();
+        observed.stream()
+                .flatMap(each -> Stream.ofNullable(each.report()))
+                .flatMap(report -> report.getHistoryList().stream())
+                .filter(known -> !known.getName().isEmpty())
+                .forEach(known -> names.putIfAbsent(known.getID(), known.getName()));
+        return observed.stream()
+                .map(each -> each.withNameIfMissing(names.getOrDefault(each.id(), "")))
+                .toList();
     }
 
     private CompletableFuture<ObservedMember> observe(Member member, long commit) {

@@ -140,6 +140,9 @@ record ClusterIdentity(
         boolean knowsThis = history.knows(name, peerUrls)
                 || (!mayBootstrap && members.stream().anyMatch(this::isAddedForThis));
         if (known.isEmpty() && !knowsThis) {
+            if (members.stream().anyMatch(this::isAddedForThis)) {
+                return uncertain("which has an unstarted member at this member's URL");
+            }
             return history.knowsOnlyAsJoinUrl(peerUrls)
                     ? uncertain("which has this member's URL in a --join")
                     : new Match(Kind.FOREIGN, "which has had no member of --initial-cluster");

@@ -210,13 +210,14 @@ record JoinPlanner(
     }
 
     /// Returns whether an ID from `member add` has never run: all other members list it as unpublished, and none has
-    /// seen it connect or reserved it for another process. A member that was itself just added need not be running.
+    /// seen it connect or reserved it for another process. One that was just added itself may be empty.
     private boolean isUnused(long id, PeerClient.ClusterView view) {
         boolean allResponded = view.members().stream()
                 .allMatch(member -> member.id() == id
                         || contacts.stream()
                                 .anyMatch(contact -> member.peerUrls().contains(contact.url())
-                                        && (member.started() ? contact.cluster() : contact.report()) != null));
+                                        && (contact.cluster() != null
+                                                || (!member.started() && contact.is(MemberReport.State.EMPTY)))));
         return allResponded
                 && where(contact -> contact.cluster() != null).stream()
                         .allMatch(contact -> !contact.hasSeenOtherThan(self.getID(), id)
@@ -262,7 +263,8 @@ record JoinPlanner(
             if (where(contact -> contact.url().equals(url) && contact.is(MemberReport.State.EMPTY))
                     .isEmpty()) {
                 return new Wait("waiting for " + Log.shown(url) + ", which may belong to this member's cluster: "
-                        + where(contact -> contact.url().equals(url)));
+                        + where(contact -> contact.url().equals(url))
+                        + "; if it is gone for good, stop the initial members and empty their data directories");
             }
         }
         if (!where(contact -> contact.is(MemberReport.State.DAMAGED)).isEmpty()) {
