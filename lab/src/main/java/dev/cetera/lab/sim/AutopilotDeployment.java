@@ -114,6 +114,16 @@ final class AutopilotDeployment {
         return leader().map(host -> host.engine().membership().members()).orElse(List.of());
     }
 
+    /// Returns the leader's member list or, without a leader, that of the member which has applied most.
+    List<Member> latestMembers() {
+        return leader().or(() -> where(invariants::isIntact).stream()
+                        .map(process -> process.host)
+                        .filter(Host::isUp)
+                        .max(Comparator.comparingLong(host -> host.engine().appliedIndex())))
+                .map(host -> host.engine().membership().members())
+                .orElse(List.of());
+    }
+
     /// Returns whether every process serves, and sees exactly one voter for each process, at that process's URL.
     boolean isComplete() {
         var all = processes();

@@ -32,6 +32,9 @@ final class AutopilotInvariants {
         /// Whether its member may be removed at any time, although it runs.
         private boolean removable;
 
+        /// Whether it was created on a volume that had been missing, under an ID that may have been replaced meanwhile.
+        private boolean mayBeReplaced;
+
         /// Whether the operator has restored it by mistake, as a member of a cluster that has no other data.
         private boolean stray;
 
@@ -65,8 +68,14 @@ final class AutopilotInvariants {
     /// The processes whose volume has returned, and may hold the WAL of a member that has yet to run.
     private final Set<AutopilotProcess> remounted = new HashSet<>();
 
+    /// The processes that have joined on such a volume, and have yet to run.
+    private final Set<AutopilotProcess> joinedAfterRemount = new HashSet<>();
+
     /// The peer URLs that the cluster has listed since its bootstrap or restore.
     private final Set<String> listedUrls = new HashSet<>();
+
+    /// Those of them that it has listed with a name.
+    private final Set<String> namedUrls = new HashSet<>();
 
     /// The IDs that a restore has created.
     private final Set<Long> restoredIds = new HashSet<>();
@@ -100,6 +109,7 @@ final class AutopilotInvariants {
             directory.members = members;
             if (!directory.stray) {
                 members.forEach(member -> listedUrls.addAll(member.peerUrls()));
+                members.stream().filter(Member::started).forEach(member -> namedUrls.addAll(member.peerUrls()));
             }
         }
         if (engine.machine().backend().committedIndex() >= directory.pendingIndex) {
@@ -121,6 +131,7 @@ final class AutopilotInvariants {
         emptied(process);
         var directory = new Directory(host.clusterId(), host.memberId());
         directory.removable = remounted.remove(process);
+        directory.mayBeReplaced = joinedAfterRemount.remove(process);
         directories.put(process, directory);
         return directory;
     }
@@ -150,7 +161,8 @@ final class AutopilotInvariants {
     void removed(AutopilotProcess process) {
         var directory = directories.get(process);
         ReferenceLog.check(
-                directory == null || directory.removable, () -> process + " was removed although it has its data");
+                directory == null || directory.removable || directory.mayBeReplaced,
+                () -> process + " was removed although it has its data");
     }
 
     void sent(Host from, Message message) {
@@ -210,7 +222,9 @@ final class AutopilotInvariants {
 
     /// Records that a process creates the directory of a new member.
     void joins(AutopilotProcess process) {
-        remounted.remove(process);
+        if (remounted.remove(process)) {
+            joinedAfterRemount.add(process);
+        }
     }
 
     /// Records a restore into a new cluster, which replaces the current one unless the directory is a stray.
@@ -227,6 +241,7 @@ final class AutopilotInvariants {
         if (!stray) {
             cluster = restored.clusterId();
             listedUrls.clear();
+            namedUrls.clear();
         }
     }
 
@@ -241,13 +256,25 @@ final class AutopilotInvariants {
         return directory != null && directory.stray;
     }
 
+    /// Returns the unstarted members that some directory lists, and for which no process exists.
+    private long orphanedMembers() {
+        return directories.values().stream()
+                .filter(directory -> !directory.stray)
+                .flatMap(directory -> directory.members.stream())
+                .filter(member -> !member.started()
+                        && deployment.where(process -> process.matches(member)).isEmpty())
+                .map(Member::id)
+                .distinct()
+                .count();
+    }
+
     boolean hasCluster() {
         return cluster != 0;
     }
 
-    /// Returns whether the cluster has had members at all these URLs. A restore erases that knowledge.
+    /// Returns whether the cluster has had named members at all these URLs. A restore erases that knowledge.
     boolean hasListed(Collection<String> peerUrls) {
-        return listedUrls.containsAll(peerUrls);
+        return namedUrls.containsAll(peerUrls);
     }
 
     /// Returns whether a process has the usable directory of a member that stays in the cluster.
@@ -282,6 +309,7 @@ final class AutopilotInvariants {
         long voters = intact.stream()
                 .filter(directory -> intact.stream().allMatch(view -> view.hasVoter(directory.member)))
                 .count();
-        return voters > size / 2 && intact.stream().allMatch(view -> voters > view.members.size() / 2);
+        return voters > (size + orphanedMembers()) / 2
+                && intact.stream().allMatch(view -> voters > view.members.size() / 2);
     }
 }

@@ -43,4 +43,10 @@ final class AutopilotNeighbour {
         }
         world.record(deployment, "ADDRESS_REUSED");
     }
+
+    void applyRemedies() {
+        if (deployment != null) {
+            new AutopilotRemedies(world, deployment).releaseBootstrap();
+        }
+    }
 }

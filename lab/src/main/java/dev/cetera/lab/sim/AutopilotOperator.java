@@ -80,6 +80,7 @@ final class AutopilotOperator {
 
     void applyRemedies() {
         remedies.apply(!isBusy());
+        neighbour.applyRemedies();
     }
 
     /// Recovers from a loss of the quorum, and returns false if no member has usable data.
@@ -157,7 +158,7 @@ final class AutopilotOperator {
                 () -> {
                     remedies.addedByHand(unstarted(process).orElseThrow().id());
                     var printed = new TreeMap<String, String>();
-                    deployment.members().stream()
+                    deployment.latestMembers().stream()
                             .filter(Member::started)
                             .forEach(member ->
                                     printed.put(member.name(), member.peerUrls().getFirst()));
@@ -168,7 +169,7 @@ final class AutopilotOperator {
     }
 
     private Optional<Member> unstarted(AutopilotProcess process) {
-        return deployment.members().stream()
+        return deployment.latestMembers().stream()
                 .filter(member -> !member.started() && process.matches(member))
                 .findFirst();
     }

@@ -48,7 +48,7 @@ final class AutopilotRemedies {
             }
         }
         for (var member : members) {
-            if (settled
+            if ((settled || !member.started())
                     && (addedByHand.contains(member.id())
                             || (!member.started() && deployment.invariants.isFromRestore(member.id())))
                     && deployment.where(process -> process.matches(member)).isEmpty()) {
@@ -57,6 +57,19 @@ final class AutopilotRemedies {
                 commands.remove(member.id());
             }
         }
+    }
+
+    /// Empties the directories of initial members that wait for a caller which no longer exists.
+    void releaseBootstrap() {
+        if (!deployment.invariants.hasCluster()
+                && deployment.processes().stream().anyMatch(AutopilotRemedies::waitsForGoneCaller)) {
+            world.record(deployment, "remedy: empty all");
+            deployment.processes().forEach(AutopilotProcess::loseDisk);
+        }
+    }
+
+    private static boolean waitsForGoneCaller(AutopilotProcess process) {
+        return process.describe().contains("if it is gone for good");
     }
 
     private void reconcile(AutopilotProcess process, List<Member> members) {
