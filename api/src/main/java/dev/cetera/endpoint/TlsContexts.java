@@ -1,6 +1,7 @@
 package dev.cetera.endpoint;
 
 import dev.cetera.x509.CertificateVerifier;
+import dev.cetera.x509.Pem;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.KeyManager;
@@ -62,7 +64,7 @@ public final class TlsContexts {
                     ? null
                     : new KeyManager[] {
                         new ClientKeyManager(new ReloadingValue<>(
-                                List.of(certificate, key), () -> identity(Pem.certificates(certificate), Pem.key(key))))
+                                List.of(certificate, key), () -> identity(certificates(certificate), key(key))))
                     };
             var files = authorities == null ? List.<Path>of() : List.of(authorities);
             var trust = new ServerTrustManager(
@@ -86,7 +88,32 @@ public final class TlsContexts {
             throws IOException, GeneralSecurityException {
         return authorities == null
                 ? CertificateVerifier.ofJdkTrustStore()
-                : new CertificateVerifier(Pem.certificates(authorities));
+                : new CertificateVerifier(certificates(authorities));
+    }
+
+    private static List<X509Certificate> certificates(Path file) throws IOException, CertificateException {
+        var certificates = new ArrayList<X509Certificate>();
+        for (var block : Pem.blocks(Files.readAllBytes(file))) {
+            if (block.type().endsWith(Pem.CERTIFICATE)) {
+                certificates.add(block.certificate());
+            }
+        }
+        if (certificates.isEmpty()) {
+            throw new CertificateException("no certificate in " + file);
+        }
+        return certificates;
+    }
+
+    private static PrivateKey key(Path file) throws IOException, GeneralSecurityException {
+        for (var block : Pem.blocks(Files.readAllBytes(file))) {
+            if (block.type().equals("ENCRYPTED PRIVATE KEY")) {
+                throw new GeneralSecurityException("the private key in " + file + " is encrypted");
+            }
+            if (block.type().endsWith(Pem.PRIVATE_KEY)) {
+                return block.privateKey();
+            }
+        }
+        throw new GeneralSecurityException("no private key in " + file);
     }
 
     private record Identity(X509Certificate[] chain, PrivateKey key) {}
@@ -159,7 +186,7 @@ public final class TlsContexts {
         }
 
         private List<FileTime> times() throws IOException {
-            var all = new java.util.ArrayList<FileTime>();
+            var all = new ArrayList<FileTime>();
             for (var file : files) {
                 all.add(Files.getLastModifiedTime(file));
             }

@@ -1,6 +1,7 @@
 package dev.cetera.tls;
 
 import dev.cetera.x509.CertificateVerifier;
+import dev.cetera.x509.Pem;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidatorException;
@@ -48,7 +49,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     private static List<X509Certificate> read(List<String> files) throws TlsException {
         var all = new ArrayList<X509Certificate>();
         for (var file : files) {
-            var certificates = Pem.certificates(file, Pem.blocks(Pem.read(file)));
+            var certificates = PemFiles.certificates(file, Pem.blocks(PemFiles.read(file)));
             if (certificates.isEmpty()) {
                 throw new TlsException("no certificates in " + file);
             }

@@ -1,6 +1,7 @@
 package dev.cetera.tls;
 
 import dev.cetera.config.Config;
+import dev.cetera.x509.Pem;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Comparator;
@@ -48,7 +49,7 @@ public final class CertificateExpiry {
     }
 
     private static Instant ofAuthorities(String file) throws TlsException {
-        return expiries(Pem.certificates(file, Pem.blocks(Pem.read(file))))
+        return expiries(PemFiles.certificates(file, Pem.blocks(PemFiles.read(file))))
                 .max(Comparator.naturalOrder())
                 .orElseThrow(() -> new TlsException(file + ": no certificate found"));
     }

@@ -1,5 +1,6 @@
 package dev.cetera.tls;
 
+import dev.cetera.x509.Pem;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -20,9 +21,9 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
             throw new TlsException(
                     "KeyFile and CertFile must both be present[key: " + keyFile + ", cert: " + certificateFile + "]");
         }
-        var certificates = Pem.blocks(Pem.read(certificateFile));
-        var keys = Pem.blocks(Pem.read(keyFile));
-        var chain = Pem.certificates(certificateFile, certificates);
+        var certificates = Pem.blocks(PemFiles.read(certificateFile));
+        var keys = Pem.blocks(PemFiles.read(keyFile));
+        var chain = PemFiles.certificates(certificateFile, certificates);
         if (chain.isEmpty()) {
             throw new TlsException("tls: failed to find "
                     + (certificates.isEmpty()
@@ -36,9 +37,11 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         if (block.isEmpty()) {
             throw new TlsException("tls: failed to find any PEM data in key input (" + keyFile + ")");
         }
-        var key = PrivateKeys.read(block.get().der());
-        if (key == null) {
-            throw new TlsException("tls: failed to parse private key (" + keyFile + ")");
+        PrivateKey key;
+        try {
+            key = block.get().privateKey();
+        } catch (GeneralSecurityException malformed) {
+            throw new TlsException("tls: failed to parse private key (" + keyFile + ")", malformed);
         }
         if (!isKeyPair(key, chain.getFirst().getPublicKey())) {
             throw new TlsException(

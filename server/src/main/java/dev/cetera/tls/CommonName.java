@@ -1,5 +1,6 @@
 package dev.cetera.tls;
 
+import dev.cetera.x509.Pem;
 import java.security.cert.X509Certificate;
 import javax.naming.InvalidNameException;
 import javax.naming.NamingException;
@@ -11,7 +12,7 @@ public final class CommonName {
 
     /// Returns the common name of the first certificate in a PEM file, or the empty string.
     public static String ofFile(String file) throws TlsException {
-        var certificates = Pem.certificates(file, Pem.blocks(Pem.read(file)));
+        var certificates = PemFiles.certificates(file, Pem.blocks(PemFiles.read(file)));
         return certificates.isEmpty() ? "" : of(certificates.getFirst());
     }
 

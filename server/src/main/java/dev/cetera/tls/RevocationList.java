@@ -1,5 +1,6 @@
 package dev.cetera.tls;
 
+import dev.cetera.x509.Pem;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
 import java.security.cert.CRLException;
@@ -22,7 +23,7 @@ record RevocationList(Set<BigInteger> serials) {
 
     /// Reads a file with PEM-encoded lists or a single DER-encoded list.
     static RevocationList read(String file) throws TlsException {
-        var bytes = Pem.read(file);
+        var bytes = PemFiles.read(file);
         var lists = Pem.blocks(bytes).stream()
                 .filter(block -> block.type().equals("X509 CRL"))
                 .map(Pem::der)

@@ -1,8 +1,8 @@
 package dev.cetera.tls;
 
 import dev.cetera.config.Config;
+import dev.cetera.x509.Pem;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -35,8 +35,6 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemWriter;
 
 /// Generates a member's self-signed certificate, on the curve P-521. The files are `cert.pem` and
 /// `key.pem` in the directory that etcd uses, and existing files there are reused.
@@ -150,17 +148,13 @@ public final class SelfSigned {
     }
 
     private static void write(Path file, String type, byte[] der) throws IOException {
-        var text = new StringWriter();
-        try (var writer = new PemWriter(text)) {
-            writer.writeObject(new PemObject(type, der));
-        }
         var temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(temporary);
         if (Files.getFileStore(existing(file)).supportsFileAttributeView("posix")) {
             Files.createFile(
                     temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }
-        Files.writeString(temporary, text.toString(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        Files.writeString(temporary, new Pem(type, der).text(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         Files.move(temporary, file, java.nio.file.StandardCopyOption.REPLACE_EXISTING);
     }
 }

@@ -1,6 +1,7 @@
 package dev.cetera.tls;
 
 import dev.cetera.golang.GoCaBundles;
+import dev.cetera.x509.Pem;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,7 @@ final class SystemRoots {
     static List<X509Certificate> of(Map<String, String> environment) {
         for (var bundle : GoCaBundles.candidates(environment)) {
             try {
-                return certificates(bundle, Pem.blocks(Pem.read(bundle)));
+                return certificates(bundle, Pem.blocks(PemFiles.read(bundle)));
             } catch (TlsException absent) {
                 // Try the next bundle.
             }
@@ -29,7 +30,7 @@ final class SystemRoots {
         var certificates = new ArrayList<X509Certificate>();
         for (var block : blocks) {
             try {
-                certificates.addAll(Pem.certificates(bundle, List.of(block)));
+                certificates.addAll(PemFiles.certificates(bundle, List.of(block)));
             } catch (TlsException malformed) {
                 // Skip the malformed certificate and keep the rest.
             }

@@ -15,9 +15,9 @@ class KeyFilesTest {
         Files.writeString(file, "-----BEGIN PUBLIC KEY-----\nAAAAA\n-----END PUBLIC KEY-----\n");
         assertThatThrownBy(() -> KeyFiles.publicKey(file.toString()))
                 .isInstanceOf(IOException.class)
-                .hasMessage("failed to parse public key (" + file + "): the PEM block is not valid Base64");
+                .hasMessage("failed to parse public key (" + file + "): the file contains no PEM-encoded key");
         assertThatThrownBy(() -> KeyFiles.privateKey(file.toString()))
                 .isInstanceOf(IOException.class)
-                .hasMessage("failed to parse private key (" + file + "): the PEM block is not valid Base64");
+                .hasMessage("failed to parse private key (" + file + "): the file contains no PEM-encoded key");
     }
 }

@@ -1,0 +1,131 @@
+package dev.cetera.x509;
+
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// One block of a PEM file, and the parser of its certificate or private key. Immutable.
+///
+/// @param type the label, such as `CERTIFICATE`
+/// @param der the decoded contents; callers must not modify them
+public record Pem(String type, byte[] der) {
+    public static final String CERTIFICATE = "CERTIFICATE";
+    public static final String PRIVATE_KEY = "PRIVATE KEY";
+
+    /// The body ends at the next five dashes, so that a block without an end line does not swallow the next one.
+    private static final Pattern BLOCK =
+            Pattern.compile("-----BEGIN ([^-\\r\\n]+)-----((?:[^-]++|-(?!----))*+)-----END \\1-----");
+    private static final Pattern HEADER_OR_SPACE = Pattern.compile("(?m)^.*:.*$|\\s");
+    private static final int LINE_LENGTH = 64;
+
+    /// DER of `SEQUENCE { OID 1.2.840.113549.1.1.1, NULL }`.
+    private static final byte[] RSA = {
+        0x30, 0x0d, 0x06, 0x09, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00
+    };
+    /// DER of `OID 1.2.840.10045.2.1`.
+    private static final byte[] EC = {0x06, 0x07, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 0x02, 0x01};
+    private static final byte[] VERSION_0 = {0x02, 0x01, 0x00};
+    private static final int SEQUENCE = 0x30;
+    private static final int INTEGER = 0x02;
+    private static final int OCTETS = 0x04;
+    private static final int CURVE_TAG = 0xa0;
+
+    /// Returns all blocks in order. Text between blocks is ignored, and a damaged block is skipped, as in Go.
+    public static List<Pem> blocks(byte[] file) {
+        var blocks = new ArrayList<Pem>();
+        var block = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
+        while (block.find()) {
+            try {
+                var base64 = HEADER_OR_SPACE.matcher(block.group(2)).replaceAll("");
+                blocks.add(new Pem(block.group(1), Base64.getDecoder().decode(base64)));
+            } catch (IllegalArgumentException damaged) {
+                // Skipped.
+            }
+        }
+        return List.copyOf(blocks);
+    }
+
+    /// Returns the block as it is written to a file.
+    public String text() {
+        var base64 = Base64.getMimeEncoder(LINE_LENGTH, new byte[] {'\n'}).encodeToString(der);
+        return "-----BEGIN " + type + "-----\n" + base64 + "\n-----END " + type + "-----\n";
+    }
+
+    public X509Certificate certificate() throws CertificateException {
+        return (X509Certificate)
+                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
+    }
+
+    /// Parses an RSA, EC or EdDSA key in an encoding that Go accepts, regardless of the label. Java parses only
+    /// PKCS#8, so PKCS#1 (RSA) and SEC 1 (EC) are wrapped in it first.
+    public PrivateKey privateKey() throws GeneralSecurityException {
+        List<Der> fields;
+        try {
+            fields = Der.parse(der).children();
+        } catch (VerificationException malformed) {
+            throw new GeneralSecurityException("malformed private key", malformed);
+        }
+        // Each encoding is a sequence that begins with a version; the type of the second field identifies it.
+        return pkcs8(
+                switch (fields.size() < 2 ? SEQUENCE : fields.get(1).tag) {
+                    case INTEGER -> tagged(SEQUENCE, VERSION_0, RSA, tagged(OCTETS, der));
+                    case OCTETS ->
+                        tagged(SEQUENCE, VERSION_0, tagged(SEQUENCE, EC, curve(fields)), tagged(OCTETS, der));
+                    default -> der;
+                });
+    }
+
+    private static PrivateKey pkcs8(byte[] der) throws GeneralSecurityException {
+        GeneralSecurityException last = null;
+        for (var algorithm : List.of("RSA", "EC", "EdDSA")) {
+            try {
+                return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(der));
+            } catch (GeneralSecurityException e) {
+                last = e; // try the next algorithm
+            }
+        }
+        throw new GeneralSecurityException("unsupported private key algorithm", last);
+    }
+
+    /// Returns the curve's OID, which is the field with tag 0 of a SEC1 key.
+    private static byte[] curve(List<Der> sec1) throws GeneralSecurityException {
+        for (var field : sec1) {
+            if (field.tag == CURVE_TAG) {
+                return field.content;
+            }
+        }
+        throw new GeneralSecurityException("EC private key does not specify its curve");
+    }
+
+    private static byte[] tagged(int tag, byte[]... parts) {
+        var content = new java.io.ByteArrayOutputStream();
+        for (var part : parts) {
+            content.writeBytes(part);
+        }
+        var whole = new java.io.ByteArrayOutputStream();
+        whole.write(tag);
+        int length = content.size();
+        if (length < 0x80) {
+            whole.write(length);
+        } else if (length < 0x100) {
+            whole.write(0x81);
+            whole.write(length);
+        } else {
+            whole.write(0x82);
+            whole.write(length >> 8);
+            whole.write(length);
+        }
+        whole.writeBytes(content.toByteArray());
+        return whole.toByteArray();
+    }
+}

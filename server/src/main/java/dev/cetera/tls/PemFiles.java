@@ -1,0 +1,63 @@
+package dev.cetera.tls;
+
+import dev.cetera.x509.Pem;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Reads the operator's PEM files, and reports failures with Go's messages. Stateless.
+final class PemFiles {
+    /// The file size limit, which exceeds the largest CA bundle in use.
+    private static final long MAX_FILE = 16 << 20;
+
+    private PemFiles() {}
+
+    /// Parses the certificate blocks, in order.
+    static List<X509Certificate> certificates(String file, List<Pem> blocks) throws TlsException {
+        var certificates = new ArrayList<X509Certificate>();
+        for (var block : blocks) {
+            if (block.type().equals(Pem.CERTIFICATE)) {
+                certificates.add(certificate(file, block));
+            }
+        }
+        return List.copyOf(certificates);
+    }
+
+    private static X509Certificate certificate(String file, Pem block) throws TlsException {
+        try {
+            return block.certificate();
+        } catch (CertificateException malformed) {
+            if (HandshakeErrors.isEmptySubject(malformed)) {
+                throw new TlsException(file + ": " + HandshakeErrors.EMPTY_SUBJECT, malformed);
+            }
+            throw new TlsException(file + ": x509: malformed certificate (" + malformed.getMessage() + ")", malformed);
+        }
+    }
+
+    /// Reads a file.
+    ///
+    /// @throws TlsException with Go's message, such as `open FILE: no such file or directory`
+    static byte[] read(String file) throws TlsException {
+        try {
+            var path = Path.of(file);
+            if (Files.size(path) > MAX_FILE) {
+                throw new TlsException(file + ": larger than " + MAX_FILE + " bytes");
+            }
+            return Files.readAllBytes(path);
+        } catch (NoSuchFileException absent) {
+            throw new TlsException("open " + file + ": no such file or directory", absent);
+        } catch (AccessDeniedException denied) {
+            throw new TlsException("open " + file + ": permission denied", denied);
+        } catch (TlsException known) {
+            throw known;
+        } catch (IOException failed) {
+            throw new TlsException("read " + file + ": " + failed.getMessage(), failed);
+        }
+    }
+}
