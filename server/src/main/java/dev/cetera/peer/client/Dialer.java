@@ -8,6 +8,8 @@ import dev.cetera.tls.TlsException;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
@@ -117,7 +119,8 @@ public final class Dialer {
                     @Override
                     protected void initChannel(Channel channel) throws TlsException {
                         if (url.isSecure()) {
-                            channel.pipeline().addLast(handshake(eventLoops, tls, channel, url));
+                            channel.pipeline()
+                                    .addLast(handshake(eventLoops, tls, channel, url), new HandshakeErrorSink());
                         } else {
                             setup.accept(channel);
                         }
@@ -169,6 +172,7 @@ public final class Dialer {
         }
         handler.handshakeFuture().addListener(done -> {
             if (done.isSuccess()) {
+                channel.pipeline().remove(HandshakeErrorSink.class);
                 setup.accept(channel);
                 completeDial(channel, opened);
             } else {
@@ -176,6 +180,14 @@ public final class Dialer {
                 var _ = channel.close();
             }
         });
+    }
+
+    /// The dial reports a failed handshake. Netty would also log it with a stack trace at every attempt.
+    private static final class HandshakeErrorSink extends ChannelInboundHandlerAdapter {
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            var _ = ctx.close();
+        }
     }
 
     private static void completeDial(Channel channel, Promise<Channel> opened) {
