@@ -160,6 +160,12 @@ proxy-read-timeout: 0
 
 # ---- Security ----
 
+# The file of "ceteractl ca init". It gives all https URLs mutual TLS, instead of the two sections below.
+cluster-ca: ""
+# Host names and IP addresses for the member's certificates, besides those of its URLs.
+cluster-ca-san: []
+# Validity of these certificates, in nanoseconds.
+cluster-ca-cert-validity: 86400000000000
 # TLS for clients. client-cert-auth requires client certificates signed by trusted-ca-file. auto-tls generates a self-signed
 # certificate. ca-file is the deprecated name of trusted-ca-file, and also makes client certificates mandatory.
 # client-cert-file and client-key-file are for outgoing connections. allowed-cn and allowed-hostname list the common names

@@ -169,7 +169,7 @@ class_path() {
   class_path=${jars[*]}
 }
 
-# Prints the libraries for S3 and age, each after a colon.
+# Prints the libraries for S3, age and issuing certificates, each after a colon.
 backup_jars() {
   local jar
   for jar in "$root/ctl/target/lib/backup/"*.jar; do printf ':%s' "$jar"; done
@@ -178,7 +178,7 @@ backup_jars() {
 # Appends them to `class_path` if the arguments $@ may be a command that uses them. Every jar slows the start, because
 # the search for service providers opens it. The AOT cache stays valid when its class path is extended.
 add_backup_jars() {
-  case " $* " in *' backup '* | *' snapshot '*) class_path+=$(backup_jars) ;; esac
+  case " $* " in *' backup '* | *' snapshot '* | *' ca '*) class_path+=$(backup_jars) ;; esac
 }
 
 # ---- The AOT cache: classes as they are after loading and linking, and what the JVM noted of the code that ran most, made by

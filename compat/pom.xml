@@ -10,12 +10,17 @@
   </parent>
   <artifactId>cetera-compat</artifactId>
   <name>Cetera compat</name>
-  <description>What compatibility with etcd requires in every module: versions, features, and Go's text formats.</description>
+  <description>What compatibility with etcd requires in every module: versions, features, and Go's text formats. Also the cluster CA.</description>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-api</artifactId>
       <version>${project.version}</version>
+    </dependency>
+    <!-- Builds the certificates of a cluster CA. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cetera</groupId>

@@ -12,8 +12,8 @@
   <name>Cetera ctl</name>
   <description>The command line: etcdctl's commands, flags, outputs and exit codes.</description>
   <properties>
-    <!-- The libraries for S3 and age. Only the backup and snapshot commands have them on their class path (bin/jvm.sh). -->
-    <backup.groups>software.amazon,org.reactivestreams,org.slf4j,com.exceptionfactory.jagged</backup.groups>
+    <!-- The libraries for S3, age and certificates. Only the backup, snapshot and ca commands have them on their class path (bin/jvm.sh). -->
+    <backup.groups>software.amazon,org.reactivestreams,org.slf4j,com.exceptionfactory.jagged,org.bouncycastle</backup.groups>
   </properties>
   <dependencies>
     <dependency>

@@ -51,7 +51,7 @@ add_jars() {
 add_backup_libraries() {
   local jar
   for jar in "$built/ctl/target/lib/backup/"*.jar; do
-    repack_jar "$jar" "${jar##*/}"
+    [ -e "$tree/lib/jars/${jar##*/}" ] || repack_jar "$jar" "${jar##*/}"
     echo "${jar##*/}" >>"$tree/lib/backup.classpath"
   done
 }

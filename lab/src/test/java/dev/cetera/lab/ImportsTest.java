@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api x509 endpoint prometheus golang version raft
+            testkit api x509 endpoint prometheus golang version ca raft
             disk bolt raftpb wal snap
             heap schema index mvcc watch lease auth entry v2 cluster apply
             client.call client.transport client.raw
@@ -62,7 +62,7 @@ class ImportsTest {
             "proxy\\..*", "embed|node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
             "config|logs", "(?!golang|version).*",
-            "loop|memory|tls|metrics", "(?!x509|golang|version|heap|config|logs).*");
+            "loop|memory|tls|metrics", "(?!x509|ca|golang|version|heap|config|logs).*");
 
     private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 

@@ -29,14 +29,24 @@ final class DevCluster {
     private static final Duration RESTART_DELAY = Duration.ofSeconds(3);
 
     private final PrintStream out;
+    private final @Nullable DevTls tls;
     private final List<DevMember> members = new ArrayList<>();
     private final List<String> flags = new ArrayList<>();
     private final BlockingQueue<Integer> signals = new LinkedBlockingQueue<>();
 
-    private DevCluster(Outcome.Dev options, Path directory, PrintStream out) {
+    private DevCluster(Outcome.Dev options, Path directory, PrintStream out) throws IOException {
         this.out = out;
+        // The members' peer URLs are part of their data.
+        if (Files.exists(directory.resolve("s1")) && Files.exists(directory.resolve(DevTls.CA_FILE)) != options.tls()) {
+            throw new IOException(
+                    "the cluster in " + directory + " was created " + (options.tls() ? "without" : "with") + " --tls");
+        }
+        tls = options.tls() ? DevTls.prepare(directory) : null;
+        if (tls != null) {
+            flags.add("--cluster-ca=" + tls.clusterCa());
+        }
         for (int i = 0; i < options.members(); i++) {
-            members.add(new DevMember("s" + (i + 1), directory, options.firstPort() + 2 * i));
+            members.add(new DevMember("s" + (i + 1), directory, options.firstPort() + 2 * i, tls));
         }
         flags.add("--autopilot");
         flags.add("--initial-cluster-release=latest");
@@ -122,6 +132,9 @@ final class DevCluster {
                     + member.process().pid() + ", data " + member.dataDir + ", log " + member.log);
         }
         out.println("export ETCDCTL_ENDPOINTS=" + join(DevMember::clientUrl));
+        if (tls != null) {
+            out.println(tls.exports());
+        }
         out.println("A member that fails or is killed restarts after " + RESTART_DELAY.toSeconds()
                 + " s. Press Ctrl-C to stop.");
     }

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
 /// A member of a [DevCluster]: a child process with the JVM options of this one. Confined to the main thread.
@@ -24,9 +25,11 @@ final class DevMember {
     final Path log;
     final Path dataDir;
     private final int clientPort;
+    private final @Nullable DevTls tls;
     private @Nullable Process process;
 
-    DevMember(String name, Path directory, int clientPort) {
+    DevMember(String name, Path directory, int clientPort, @Nullable DevTls tls) {
+        this.tls = tls;
         this.name = name;
         this.log = directory.resolve(name + ".log");
         this.dataDir = directory.resolve(name);
@@ -34,11 +37,15 @@ final class DevMember {
     }
 
     String clientUrl() {
-        return "http://127.0.0.1:" + clientPort;
+        return url(clientPort);
     }
 
     String peerUrl() {
-        return "http://127.0.0.1:" + (clientPort + 1);
+        return url(clientPort + 1);
+    }
+
+    private String url(int port) {
+        return (tls == null ? "http" : "https") + "://127.0.0.1:" + port;
     }
 
     Process process() {
@@ -76,6 +83,10 @@ final class DevMember {
             var connection = (HttpURLConnection)
                     URI.create(clientUrl() + "/health").toURL().openConnection(java.net.Proxy.NO_PROXY);
             try {
+                if (tls != null) {
+                    ((HttpsURLConnection) connection)
+                            .setSSLSocketFactory(tls.context().getSocketFactory());
+                }
                 connection.setConnectTimeout(PROBE_MILLIS);
                 connection.setReadTimeout(PROBE_MILLIS);
                 return connection.getResponseCode() == HttpURLConnection.HTTP_OK;

@@ -25,7 +25,8 @@ public final class CommandLine {
         /// Run a local cluster.
         ///
         /// @param dataDir empty for a temporary directory
-        record Dev(int members, int firstPort, String dataDir, List<String> memberFlags) implements Outcome {}
+        record Dev(int members, int firstPort, String dataDir, boolean tls, List<String> memberFlags)
+                implements Outcome {}
 
         /// Print `out` on standard output and `err` on standard error, and exit with code 0.
         record Print(String out, String err) implements Outcome {}

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Fills in two defaults that depend on other flags. A member that listens on `0.0.0.0` and has the default advertise
+/// Fills in the defaults that depend on other flags. A member that listens on `0.0.0.0` and has the default advertise
 /// URL advertises the host of the default route. A member with a non-default name and the default initial cluster forms
-/// a cluster of one. Stateless.
+/// a cluster of one. With `--cluster-ca`, the default URLs are `https`. Stateless.
 final class DefaultHost {
     private static final String ANY = "0.0.0.0";
     /// An address outside the local networks. Connecting a datagram socket sends nothing; it only selects a route.
@@ -41,12 +41,26 @@ final class DefaultHost {
             }
         }
         var name = flags.get(MemberSetting.NAME);
-        if (!name.equals("default")
+        boolean clusterCa = flags.isChanged(MemberSetting.CLUSTER_CA);
+        if (clusterCa) {
+            defaultToHttps(flags, MemberSetting.LISTEN_PEER_URLS, MemberSetting.INITIAL_ADVERTISE_PEER_URLS);
+            defaultToHttps(flags, MemberSetting.LISTEN_CLIENT_URLS, MemberSetting.ADVERTISE_CLIENT_URLS);
+        }
+        if ((!name.equals("default") || (clusterCa && !flags.isSet(MemberSetting.INITIAL_CLUSTER)))
                 && flags.get(MemberSetting.INITIAL_CLUSTER).equals(ServerFlags.DEFAULT_INITIAL_CLUSTER)) {
             var itself = flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS).stream()
                     .map(url -> name + "=" + url)
                     .collect(Collectors.joining(","));
             flags.putDefault(MemberSetting.INITIAL_CLUSTER.name(), itself);
+        }
+    }
+
+    private static void defaultToHttps(Flags flags, Setting<List<Url>> listen, Setting<List<Url>> advertise) {
+        for (var setting : List.of(listen, advertise)) {
+            if (!flags.isSet(setting)
+                    && (!flags.isSet(listen) || flags.get(listen).stream().allMatch(Url::isSecure))) {
+                flags.putDefault(setting.name(), flags.text(setting).replace("http://", "https://"));
+            }
         }
     }
 

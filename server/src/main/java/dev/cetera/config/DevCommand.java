@@ -13,11 +13,13 @@ final class DevCommand {
     private static final Setting<Long> MEMBERS = Setting.signed("members");
     private static final Setting<Long> PORT = Setting.signed("port");
     private static final Setting<String> DATA_DIR = Setting.text("data-dir");
+    private static final Setting<Boolean> TLS = Setting.bool("tls");
 
     private static final List<FlagSpec> FLAGS = List.of(
             flag(MEMBERS, "3", "Number of members, from 1 to " + MAX_MEMBERS + "."),
             flag(PORT, "2379", "First port. Each member takes the next two, for clients and for peers."),
-            flag(DATA_DIR, "", "Directory that keeps the data and logs; a temporary one if empty."));
+            flag(DATA_DIR, "", "Directory that keeps the data and logs; a temporary one if empty."),
+            flag(TLS, "false", "Use mutual TLS, with a cluster CA file and a client certificate in that directory."));
 
     private DevCommand() {}
 
@@ -43,7 +45,8 @@ final class DevCommand {
             if (port < 1 || port > highest) {
                 throw new Flags.BadFlag("--port=" + port + " is out of range, expected 1 to " + highest);
             }
-            return new Outcome.Dev((int) members, (int) port, flags.get(DATA_DIR), List.copyOf(flags.rest()));
+            return new Outcome.Dev(
+                    (int) members, (int) port, flags.get(DATA_DIR), flags.get(TLS), List.copyOf(flags.rest()));
         } catch (Flags.HelpRequested _) {
             var out = new StringBuilder("""
                     usage: cetera dev [flags] [-- flags of each member]

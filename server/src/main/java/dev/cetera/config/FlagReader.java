@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class FlagReader {
     private static final int EXIT_FATAL = 1;
     private static final int EXIT_PANIC = 2;
+    private static final String PEM_BLOCK = "-----BEGIN ";
     private static final String NEW = "new";
     static final String EXISTING = "existing";
     private static final String PERIODIC = "periodic";
@@ -110,6 +111,7 @@ final class FlagReader {
         checkLogging();
         checkEtcdRules();
         checkAutopilot();
+        checkClusterCa();
         rejectUnsupported();
         noteIgnored();
 
@@ -251,9 +253,9 @@ final class FlagReader {
     }
 
     /// Formats a variable for the log. Masks passwords, which charts and images also pass in their own `ETCD_`
-    /// variables.
+    /// variables, and a PEM file that was given instead of its path.
     private static String assignment(String variable, String value) {
-        return variable + "=" + (variable.contains("PASSWORD") ? "[hidden]" : value);
+        return variable + "=" + (variable.contains("PASSWORD") || value.contains(PEM_BLOCK) ? "[hidden]" : value);
     }
 
     private void note(Weight weight, String text) {
@@ -313,6 +315,17 @@ final class FlagReader {
         if (!flags.get(MemberSetting.COMPACT_HASH_CHECK_TIME).isPositive()) {
             throw conflict("--" + OldNames.given(flags, MemberSetting.COMPACT_HASH_CHECK_TIME.name())
                     + " must be >0 (set to " + flags.text(MemberSetting.COMPACT_HASH_CHECK_TIME) + ")");
+        }
+    }
+
+    private void checkClusterCa() throws ConflictException {
+        if (flags.get(MemberSetting.CLUSTER_CA).contains(PEM_BLOCK)) {
+            throw conflict("--cluster-ca takes the path of a file, not its contents");
+        }
+        for (var setting : List.<Setting<?>>of(MemberSetting.CLUSTER_CA_SAN, MemberSetting.CLUSTER_CA_CERT_VALIDITY)) {
+            if (flags.isChanged(setting) && !flags.isChanged(MemberSetting.CLUSTER_CA)) {
+                throw conflict("--" + setting.name() + " requires --cluster-ca");
+            }
         }
     }
 

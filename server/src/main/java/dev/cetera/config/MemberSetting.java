@@ -117,6 +117,9 @@ public final class MemberSetting {
     static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION = Setting.bool("peer-skip-client-san-verification");
     static final Setting<List<String>> CIPHER_SUITES = Setting.list("cipher-suites");
     public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN = Setting.list("client-cert-allowed-cn");
+    public static final Setting<String> CLUSTER_CA = Setting.text("cluster-ca");
+    public static final Setting<List<String>> CLUSTER_CA_SAN = Setting.list("cluster-ca-san");
+    public static final Setting<Duration> CLUSTER_CA_CERT_VALIDITY = Setting.duration("cluster-ca-cert-validity");
     public static final Setting<String> TLS_MIN_VERSION = Setting.text("tls-min-version");
     public static final Setting<String> TLS_MAX_VERSION = Setting.text("tls-max-version");
     public static final Setting<Long> SELF_SIGNED_CERT_VALIDITY = Setting.unsigned("self-signed-cert-validity");

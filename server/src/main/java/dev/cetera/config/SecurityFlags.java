@@ -13,6 +13,22 @@ final class SecurityFlags {
 
     static List<FlagSpec> security() {
         var flags = new ArrayList<FlagSpec>();
+        flags.add(
+                flag(
+                        MemberSetting.CLUSTER_CA,
+                        "",
+                        SETTING,
+                        "Path to the file of 'ceteractl ca init'. Enables mutual TLS with certificates that the member issues."));
+        flags.add(flag(
+                MemberSetting.CLUSTER_CA_SAN,
+                "",
+                SETTING,
+                "Comma-separated host names and IP addresses for these certificates, besides those of the URLs."));
+        flags.add(flag(
+                MemberSetting.CLUSTER_CA_CERT_VALIDITY,
+                "24h0m0s",
+                SETTING,
+                "Validity of these certificates. They are renewed after half of it."));
         for (var side : List.of(TlsSide.CLIENT, TlsSide.PEER)) {
             var who = side.role;
             flags.add(flag(

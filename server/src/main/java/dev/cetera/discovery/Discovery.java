@@ -78,7 +78,10 @@ public final class Discovery {
     /// another host.
     public static String peerServerName(Config config) {
         var peers = config.security().peers();
-        return peers.trust().isEmpty() && peers.authority().isEmpty() && !peers.auto()
+        return peers.trust().isEmpty()
+                        && peers.authority().isEmpty()
+                        && !peers.auto()
+                        && config.settings().get(MemberSetting.CLUSTER_CA).isEmpty()
                 ? config.settings().get(MemberSetting.DISCOVERY_SRV)
                 : "";
     }

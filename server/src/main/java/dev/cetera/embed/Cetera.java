@@ -208,6 +208,7 @@ public final class Cetera implements AutoCloseable {
                 new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
         peerClient = httpPeerClient;
         httpPeerClient.dialClientUrlsWith(listeners::dialingClientUrls);
+        httpPeerClient.reportClusterCaWith(listeners::clusterCa);
         var peer = bindPeers(listeners, limits.maxMessageBytes(), peerTransport);
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
@@ -327,7 +328,7 @@ public final class Cetera implements AutoCloseable {
         v2 = new V2Api(
                 node,
                 config.settings(),
-                config.security().clients().demand(),
+                TlsSettings.identifiesClients(config),
                 metrics.v2,
                 TimeSource.system(),
                 running.interceptor());
@@ -547,7 +548,7 @@ public final class Cetera implements AutoCloseable {
 
     /// Clients are identified by their certificate's common name only if client certificates are required.
     private CertificateAuth certificates() {
-        return config.security().clients().demand() ? CertificateAuth.NAME : CertificateAuth.IGNORE;
+        return TlsSettings.identifiesClients(config) ? CertificateAuth.NAME : CertificateAuth.IGNORE;
     }
 
     /// Returns the major and minor version, such as `3.3` for `3.3.0`, or an empty string if the version is undecided.

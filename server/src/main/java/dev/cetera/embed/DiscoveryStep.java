@@ -38,6 +38,9 @@ final class DiscoveryStep {
     /// Checks for the most common configuration errors first, because a registration permanently takes one of the
     /// cluster's slots, and a new voter counts towards its quorum.
     static void checkCanStart(Config config) throws IOException {
+        if (TlsSettings.hasClusterCa(config)) {
+            var _ = ClusterCaSettings.open(config);
+        }
         for (var side : List.of(config.security().peers(), config.security().clients())) {
             if (!side.isEmpty()) {
                 ServerTls.checkFiles(side.certificate(), side.key());

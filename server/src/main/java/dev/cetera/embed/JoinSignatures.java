@@ -21,10 +21,13 @@ final class JoinSignatures {
     static JoinRequest sign(Config config, JoinRequest request) throws IOException {
         var side =
                 TlsSettings.outgoing(config, TlsSide.CLIENT, config.security().clients());
-        if (side.isEmpty()) {
+        boolean clusterCa = TlsSettings.hasClusterCa(config);
+        if (side.isEmpty() && !clusterCa) {
             return request;
         }
-        var signed = SignedData.sign(side, signedBytes(request));
+        var signed = clusterCa
+                ? ClusterCaSettings.open(config).sign(signedBytes(request))
+                : SignedData.sign(side, signedBytes(request));
         return request.toBuilder()
                 .addAllCertificates(
                         signed.chain().stream().map(ByteString::copyFrom).toList())

@@ -1,5 +1,7 @@
 package dev.cetera.embed;
 
+import dev.cetera.api.ceterapb.ClusterCaStatus;
+import dev.cetera.ca.Port;
 import dev.cetera.config.Config;
 import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
@@ -17,6 +19,7 @@ import dev.cetera.node.bootstrap.DirPermissionCheck;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.CertificateExpiry;
 import dev.cetera.tls.ClientTls;
+import dev.cetera.tls.MemberCertificates;
 import dev.cetera.tls.SelfSigned;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.TlsPolicy;
@@ -31,6 +34,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -49,6 +53,8 @@ public final class Listeners {
     private final TlsPolicy policy;
     private final Config.Tls peers;
     private final Config.Tls clients;
+    /// Null without `--cluster-ca`. With it, `peers` and `clients` have no files.
+    private final @Nullable MemberCertificates issued;
     /// Created lazily for the first TLS URL.
     private @Nullable ServerTls clientTls;
 
@@ -61,6 +67,7 @@ public final class Listeners {
         this.eventLoops = eventLoops;
         var security = config.security();
         policy = TlsSettings.policy(config);
+        issued = TlsSettings.hasClusterCa(config) ? ClusterCaSettings.open(config) : null;
         peers = side(security.peers(), "peer", config.addresses().listenPeer());
         clients = side(
                 security.clients(),
@@ -112,6 +119,9 @@ public final class Listeners {
 
     /// Returns the TLS configuration for dialing peers.
     public ClientTls dialing() throws IOException {
+        if (issued != null) {
+            return issued.client(Port.PEER, policy, TlsSettings.peerNames(config));
+        }
         return ClientTls.open(
                 TlsSettings.outgoing(config, TlsSide.PEER, peers),
                 policy,
@@ -122,6 +132,9 @@ public final class Listeners {
     /// Returns the TLS configuration for dialing client URLs: the client settings if there are any, otherwise the
     /// peer settings.
     public ClientTls dialingClientUrls() throws IOException {
+        if (issued != null) {
+            return issued.client(Port.CLIENT, policy, AllowedNames.ANY);
+        }
         boolean configured = !clients.isEmpty()
                 || !clients.trust().isEmpty()
                 || !clients.authority().isEmpty();
@@ -135,7 +148,8 @@ public final class Listeners {
 
     /// Returns whether every peer URL admits only callers with a verified certificate.
     boolean verifiesPeers() {
-        boolean demanded = peers.demand()
+        boolean demanded = issued != null
+                || peers.demand()
                 || !peers.authority().isEmpty()
                 || (!peers.trust().isEmpty() && trustedCaRequiresCerts.getAsBoolean());
         return demanded && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
@@ -154,8 +168,12 @@ public final class Listeners {
             if (url.isSecure() && tls == null) {
                 var names = TlsSettings.peerNames(config);
                 var side = names.hostnames().isEmpty() ? peers : TlsSettings.enforcing(peers);
-                tls = open(
-                        side, url, new ServerTls.Rules(names, config.security().peerAddress()));
+                tls = issued != null
+                        ? issued.server(Port.PEER, policy, names)
+                        : open(
+                                side,
+                                url,
+                                new ServerTls.Rules(names, config.security().peerAddress()));
             }
             addresses.add(address(
                     url,
@@ -194,7 +212,7 @@ public final class Listeners {
         for (var url : urls) {
             if (!url.isSecure()) {
                 warnIfTlsIgnored("client", url, clients, "Ignored key/cert files.", "--client-cert-auth");
-            } else if (clients.isEmpty()) {
+            } else if (clients.isEmpty() && issued == null) {
                 throw new IOException("TLS key/cert (--cert-file, --key-file) must be provided for client url " + url
                         + " with HTTPs scheme");
             }
@@ -221,14 +239,14 @@ public final class Listeners {
                 : null;
     }
 
-    private static boolean isLocal(Url url) {
+    static boolean isLocal(Url url) {
         var address = NetUtil.createInetAddressFromIpAddressString(url.host());
         return url.isSocketFile() || url.host().equals("localhost") || (address != null && address.isLoopbackAddress());
     }
 
     /// Returns the listen address for a metrics URL.
     MuxListener.Address measuring(Url url) throws IOException {
-        if (url.isSecure() && clients.isEmpty()) {
+        if (url.isSecure() && clients.isEmpty() && issued == null) {
             throw new IOException(
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
         }
@@ -244,7 +262,9 @@ public final class Listeners {
         if (tls == null) {
             var names = TlsSettings.clientNames(config);
             var side = names.equals(AllowedNames.ANY) ? clients : TlsSettings.enforcing(clients);
-            tls = open(side, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
+            tls = issued != null
+                    ? issued.server(Port.CLIENT, policy, names)
+                    : open(side, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
             clientTls = tls;
         }
         return tls;
@@ -252,11 +272,24 @@ public final class Listeners {
 
     /// Returns the expiry of each certificate and CA file, by its path.
     Map<String, Supplier<Instant>> certificateExpiries() throws IOException {
+        if (issued != null) {
+            return Map.of(
+                    config.settings().get(MemberSetting.CLUSTER_CA),
+                    () -> issued.ca().firstExpiry());
+        }
         return CertificateExpiry.of(List.of(clients, peers, TlsSettings.outgoing(config, TlsSide.PEER, peers)));
+    }
+
+    /// Returns the state of the cluster CA file; empty without `--cluster-ca`.
+    Optional<ClusterCaStatus> clusterCa() {
+        return issued == null ? Optional.empty() : Optional.of(ClusterCaSettings.status(issued));
     }
 
     /// Logs the client TLS settings. Called once the member is running.
     void logClientTls() {
+        if (issued != null) {
+            ClusterCaSettings.log(config, issued);
+        }
         if (!clients.isEmpty()) {
             LOG.info("ClientTLS: " + shown(clients));
         }

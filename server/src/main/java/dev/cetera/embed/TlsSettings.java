@@ -22,6 +22,15 @@ final class TlsSettings {
                 settings.get(MemberSetting.TLS_MAX_VERSION));
     }
 
+    static boolean hasClusterCa(Config config) {
+        return !config.settings().get(MemberSetting.CLUSTER_CA).isEmpty();
+    }
+
+    /// Returns whether the common name of a client's certificate is its user.
+    static boolean identifiesClients(Config config) {
+        return config.security().clients().demand() || hasClusterCa(config);
+    }
+
     static AllowedNames clientNames(Config config) throws IOException {
         return names(
                 config.settings().get(MemberSetting.CLIENT_CERT_ALLOWED_CN),

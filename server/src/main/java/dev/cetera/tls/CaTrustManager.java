@@ -34,8 +34,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     /// Trusts the CAs in these files, or the system's if there is no file.
     static CaTrustManager of(List<String> files, AllowedNames names) throws TlsException {
         if (!files.isEmpty()) {
-            var verifier = new CertificateVerifier(read(files));
-            return new CaTrustManager(verifier, verifier.roots(), names);
+            return trusting(read(files), names);
         }
         var system = SystemRoots.of(System.getenv());
         try {
@@ -44,6 +43,11 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         } catch (GeneralSecurityException failed) {
             throw new TlsException("cannot use the JDK's trust store (" + failed.getMessage() + ")", failed);
         }
+    }
+
+    static CaTrustManager trusting(List<X509Certificate> cas, AllowedNames names) {
+        var verifier = new CertificateVerifier(cas);
+        return new CaTrustManager(verifier, verifier.roots(), names);
     }
 
     private static List<X509Certificate> read(List<String> files) throws TlsException {

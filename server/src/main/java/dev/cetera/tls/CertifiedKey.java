@@ -14,6 +14,12 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         chain = List.copyOf(chain);
     }
 
+    /// Omits the key.
+    @Override
+    public String toString() {
+        return chain.getFirst().getSubjectX500Principal().getName();
+    }
+
     /// Reads a chain and its key from PEM files. The key may be in any encoding that Go accepts: PKCS#8, PKCS#1
     /// (RSA) or SEC 1 (EC).
     static CertifiedKey read(String certificateFile, String keyFile) throws TlsException {

@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.CertificateException;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -22,9 +23,9 @@ public final class ClientTls {
 
     /// Loaded on first use if no files are configured, because loading the system's CAs is slow.
     @GuardedBy("this")
-    private @Nullable ReloadingFiles<Material> material;
+    private @Nullable Supplier<Material> material;
 
-    private record Material(
+    record Material(
             SslContext http,
             SslContext grpc,
             CaTrustManager trust,
@@ -35,6 +36,12 @@ public final class ClientTls {
         this.policy = policy;
         this.names = names;
         this.serverName = serverName;
+    }
+
+    /// Creates an instance whose certificates do not come from files.
+    ClientTls(Supplier<Material> material) {
+        this(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        this.material = material;
     }
 
     /// Loads the TLS files. Without a certificate none is presented, and without CA files the system's CAs are
@@ -61,16 +68,22 @@ public final class ClientTls {
     private synchronized Material now() throws TlsException {
         var known = material;
         if (known == null) {
-            known = new ReloadingFiles<>(SslContexts.files(side), () -> read(side, policy, names), System::nanoTime);
+            known = new ReloadingFiles<>(SslContexts.files(side), () -> read(side, policy, names), System::nanoTime)
+                    ::now;
             material = known;
         }
-        return known.now();
+        return known.get();
     }
 
     private static Material read(Config.Tls side, TlsPolicy policy, AllowedNames names) throws TlsException {
         var caTrustManager =
                 side.auto() ? CaTrustManager.anybody() : CaTrustManager.of(SslContexts.authorities(side), names);
         var own = side.isEmpty() ? null : CertifiedKey.read(side.certificate(), side.key());
+        return material(own, caTrustManager, policy);
+    }
+
+    static Material material(@Nullable CertifiedKey own, CaTrustManager caTrustManager, TlsPolicy policy)
+            throws TlsException {
         return new Material(
                 SslContexts.client(builder(own, caTrustManager), policy),
                 SslContexts.grpcClient(builder(own, caTrustManager), policy),

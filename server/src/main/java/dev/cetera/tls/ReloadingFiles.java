@@ -74,6 +74,11 @@ final class ReloadingFiles<T> {
         return current;
     }
 
+    /// Returns the error of the last reload, or an empty string if it succeeded.
+    synchronized String lastError() {
+        return lastError == null ? "" : lastError;
+    }
+
     @GuardedBy("this")
     private void reload() {
         try {

@@ -41,10 +41,10 @@ public final class ServerTls {
         HTTP_1_AND_2
     }
 
-    private record Material(
+    record Material(
             SslContext http1, SslContext both, CaTrustManager trust, RevocationList revocations, ClientAuth auth) {}
 
-    private ServerTls(Supplier<Material> current, Rules rules) {
+    ServerTls(Supplier<Material> current, Rules rules) {
         this.current = current;
         this.rules = rules;
     }
@@ -65,11 +65,22 @@ public final class ServerTls {
         var certifiedKey = CertifiedKey.read(side.certificate(), side.key());
         var caTrustManager = CaTrustManager.of(SslContexts.authorities(side), rules.names());
         var auth = SslContexts.demandsCertificates(side) ? ClientAuth.REQUIRE : ClientAuth.NONE;
+        return material(certifiedKey, caTrustManager, SslContexts.revocations(side), auth, policy);
+    }
+
+    /// Returns material that requires a certificate from every client.
+    static Material mutual(CertifiedKey own, CaTrustManager trust, TlsPolicy policy) throws TlsException {
+        return material(own, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy);
+    }
+
+    private static Material material(
+            CertifiedKey own, CaTrustManager trust, RevocationList revocations, ClientAuth auth, TlsPolicy policy)
+            throws TlsException {
         return new Material(
-                SslContexts.http1Server(certifiedKey, caTrustManager, auth, policy),
-                SslContexts.server(certifiedKey, caTrustManager, auth, policy),
-                caTrustManager,
-                SslContexts.revocations(side),
+                SslContexts.http1Server(own, trust, auth, policy),
+                SslContexts.server(own, trust, auth, policy),
+                trust,
+                revocations,
                 auth);
     }
 

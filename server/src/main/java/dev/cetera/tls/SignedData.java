@@ -16,7 +16,10 @@ import java.util.List;
 public record SignedData(List<byte[]> chain, byte[] signature) {
     /// Signs data with the key of one side's settings.
     public static SignedData sign(Config.Tls side, byte[] data) throws TlsException {
-        var certifiedKey = CertifiedKey.read(side.certificate(), side.key());
+        return sign(CertifiedKey.read(side.certificate(), side.key()), side.key(), data);
+    }
+
+    static SignedData sign(CertifiedKey certifiedKey, String keyFile, byte[] data) throws TlsException {
         try {
             var chain = new ArrayList<byte[]>();
             for (var certificate : certifiedKey.chain()) {
@@ -27,7 +30,7 @@ public record SignedData(List<byte[]> chain, byte[] signature) {
             signer.update(data);
             return new SignedData(chain, signer.sign());
         } catch (GeneralSecurityException failed) {
-            throw new TlsException("cannot sign with " + side.key() + ": " + failed.getMessage(), failed);
+            throw new TlsException("cannot sign with " + keyFile + ": " + failed.getMessage(), failed);
         }
     }
 

@@ -152,9 +152,9 @@ final class CommandLineTest {
 
     @Test
     void devPassesTheFlagsAfterItsOwnToTheMembers() {
-        assertThat(read("dev")).isEqualTo(new Outcome.Dev(3, 2379, "", List.of()));
+        assertThat(read("dev")).isEqualTo(new Outcome.Dev(3, 2379, "", false, List.of()));
         assertThat(read("dev", "--members", "5", "--data-dir=d", "--", "--debug"))
-                .isEqualTo(new Outcome.Dev(5, 2379, "d", List.of("--debug")));
+                .isEqualTo(new Outcome.Dev(5, 2379, "d", false, List.of("--debug")));
     }
 
     @ParameterizedTest

@@ -3,6 +3,7 @@ package dev.cetera.ctl.command;
 import dev.cetera.ctl.command.auth.AuthCommands;
 import dev.cetera.ctl.command.auth.RoleCommands;
 import dev.cetera.ctl.command.auth.UserCommands;
+import dev.cetera.ctl.command.cluster.CaCommands;
 import dev.cetera.ctl.command.cluster.CheckCommands;
 import dev.cetera.ctl.command.cluster.ClusterCommands;
 import dev.cetera.ctl.command.cluster.DowngradeCommands;
@@ -67,6 +68,7 @@ public final class Commands {
                     DowngradeCommands.DOWNGRADE,
                     ClusterCommands.CLUSTER,
                     ClusterCommands.TOP,
+                    CaCommands.CA,
                     SnapshotCommands.HASHKV,
                     Command.of(
                             "options",

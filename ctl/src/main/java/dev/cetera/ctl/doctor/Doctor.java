@@ -1,5 +1,9 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.ceterapb.ClusterStatusGrpc;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
@@ -37,7 +41,9 @@ public final class Doctor {
         try (var client = ClusterClient.connect(cluster, timeout)) {
             var members = new MemberDiscovery(client, findings).discover();
             if (!members.reached().isEmpty()) {
-                AutopilotCheck.run(client, members.reached(), findings);
+                var status = clusterStatus(client, members.reached());
+                AutopilotCheck.run(status, findings);
+                ClusterCaCheck.run(status, Instant.now(), findings);
                 var hashes = HashCheck.run(client, members.reached(), findings);
                 var samples = MemberSampler.sampleAgain(client, members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);
@@ -54,6 +60,19 @@ public final class Doctor {
             CertificateCheck.run(client, members, Instant.now(), findings);
         }
         return findings.sorted();
+    }
+
+    /// Returns the status from the first Cetera member that responds, or an empty one.
+    private static ClusterStatusResponse clusterStatus(ClusterClient client, List<MemberState> reached) {
+        for (var member : reached) {
+            try {
+                return client.call(
+                        member.endpoint(), ClusterStatusGrpc.getGetMethod(), ClusterStatusRequest.getDefaultInstance());
+            } catch (RpcException _) {
+                // It is an etcd member, or other checks report why it does not respond.
+            }
+        }
+        return ClusterStatusResponse.getDefaultInstance();
     }
 
     /// Examines the files of stopped members, without writing to them and without using the network.

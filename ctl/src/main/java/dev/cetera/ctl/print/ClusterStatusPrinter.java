@@ -1,7 +1,9 @@
 package dev.cetera.ctl.print;
 
+import dev.cetera.api.ceterapb.ClusterCaStatus;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.ceterapb.MemberStatus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -11,6 +13,7 @@ public final class ClusterStatusPrinter {
     private ClusterStatusPrinter() {}
 
     public static Printable status(ClusterStatusResponse status) {
+        boolean clusterCa = status.getMembersList().stream().anyMatch(MemberStatus::hasClusterCa);
         var table = new Columns<MemberStatus>()
                 .add("ID", member -> Long.toHexString(member.getID()))
                 .add("Name", member -> escape(member.getName()))
@@ -18,12 +21,30 @@ public final class ClusterStatusPrinter {
                 .add("Health", member -> word(member.getHealth()))
                 .add("Lag", member -> member.getLag() < 0 ? "unknown" : member.getLag())
                 .add("Autopilot", ClusterStatusPrinter::autopilot)
+                .addIf(
+                        clusterCa,
+                        "Uses CA",
+                        member -> member.hasClusterCa()
+                                ? escape(member.getClusterCa().getActiveID())
+                                : "unknown")
+                .addIf(
+                        clusterCa,
+                        "Trusts CAs",
+                        member -> member.hasClusterCa()
+                                ? escape(String.join(",", trusted(member.getClusterCa())))
+                                : "unknown")
                 .add("Client Addrs", member -> escape(String.join(",", member.getClientURLsList())))
                 .table(status.getMembersList());
         return Printable.of(status, out -> {
                     out.text(table.drawn(Table.Frame.ASCII));
                     out.line(summary(status));
                     status.getActivitiesList().forEach(activity -> out.line("- " + escape(activity)));
+                    for (var member : status.getMembersList()) {
+                        var error = member.getClusterCa().getReloadError();
+                        if (!error.isEmpty()) {
+                            out.line(escape("- member " + member.getName() + " keeps its previous CAs: " + error));
+                        }
+                    }
                 })
                 .withTable(table)
                 .withJson(() -> json(status));
@@ -31,6 +52,10 @@ public final class ClusterStatusPrinter {
 
     private static String autopilot(MemberStatus member) {
         return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : member.getAutopilot() ? "on" : "off";
+    }
+
+    private static List<String> trusted(ClusterCaStatus ca) {
+        return ca.getRetiringID().isEmpty() ? List.of(ca.getActiveID()) : List.of(ca.getActiveID(), ca.getRetiringID());
     }
 
     private static String summary(ClusterStatusResponse status) {
@@ -44,24 +69,7 @@ public final class ClusterStatusPrinter {
     /// Unlike etcdctl's formats, it keeps zero values and names the enum constants.
     private static String json(ClusterStatusResponse status) {
         var members = status.getMembersList().stream()
-                .map(member -> new JsonPrinter()
-                        .open()
-                        .name("id")
-                        .text(Long.toHexString(member.getID()))
-                        .name("name")
-                        .text(member.getName())
-                        .name("role")
-                        .text(word(member.getRole()))
-                        .name("health")
-                        .text(word(member.getHealth()))
-                        .name("lag")
-                        .raw(member.getLag())
-                        .name("autopilot")
-                        .raw(member.getAutopilot())
-                        .name("clientURLs")
-                        .raw(texts(member.getClientURLsList()))
-                        .close()
-                        .toString())
+                .map(ClusterStatusPrinter::json)
                 .collect(Collectors.joining(",", "[", "]"));
         return new JsonPrinter()
                 .open()
@@ -75,6 +83,44 @@ public final class ClusterStatusPrinter {
                 .raw(members)
                 .name("activities")
                 .raw(texts(status.getActivitiesList()))
+                .close()
+                .toString();
+    }
+
+    private static String json(MemberStatus member) {
+        var json = new JsonPrinter()
+                .open()
+                .name("id")
+                .text(Long.toHexString(member.getID()))
+                .name("name")
+                .text(member.getName())
+                .name("role")
+                .text(word(member.getRole()))
+                .name("health")
+                .text(word(member.getHealth()))
+                .name("lag")
+                .raw(member.getLag())
+                .name("autopilot")
+                .raw(member.getAutopilot())
+                .name("clientURLs")
+                .raw(texts(member.getClientURLsList()));
+        if (member.hasClusterCa()) {
+            json.name("clusterCA").raw(json(member.getClusterCa()));
+        }
+        return json.close().toString();
+    }
+
+    private static String json(ClusterCaStatus ca) {
+        return new JsonPrinter()
+                .open()
+                .name("uses")
+                .text(ca.getActiveID())
+                .name("trusts")
+                .raw(texts(trusted(ca)))
+                .name("expiry")
+                .text(Instant.ofEpochSecond(ca.getExpiry()).toString())
+                .name("reloadError")
+                .text(ca.getReloadError())
                 .close()
                 .toString();
     }

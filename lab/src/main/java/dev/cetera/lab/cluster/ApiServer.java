@@ -25,6 +25,11 @@ public final class ApiServer implements AutoCloseable {
     ///
     /// @param tls the certificate for its own port and for its connection to the store
     public ApiServer(Path directory, ClusterTls tls, String store) throws IOException {
+        this(directory, tls, store, tls);
+    }
+
+    /// Starts the process with a separate certificate for its connection to the store.
+    public ApiServer(Path directory, ClusterTls tls, String store, ClusterTls storeTls) throws IOException {
         this.tls = tls;
         int port;
         try (var free = Ports.hold()) {
@@ -38,9 +43,9 @@ public final class ApiServer implements AutoCloseable {
                         ReferencePrograms.path("kubernetes-server", "kube-apiserver")
                                 .toString(),
                         "--etcd-servers=" + store,
-                        "--etcd-cafile=" + tls.authority(),
-                        "--etcd-certfile=" + tls.certificate(),
-                        "--etcd-keyfile=" + tls.key(),
+                        "--etcd-cafile=" + storeTls.authority(),
+                        "--etcd-certfile=" + storeTls.certificate(),
+                        "--etcd-keyfile=" + storeTls.key(),
                         "--bind-address=127.0.0.1",
                         "--advertise-address=127.0.0.1",
                         "--endpoint-reconciler-type=none",

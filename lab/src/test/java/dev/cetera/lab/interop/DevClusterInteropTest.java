@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,33 @@ class DevClusterInteropTest {
             assertThat(dev.waitFor()).isEqualTo(143);
             assertThat(children).hasSize(2).noneMatch(ProcessHandle::isAlive);
             assertThat(Path.of(members.getFirst().group(2))).doesNotExist();
+        } finally {
+            dev.descendants().forEach(ProcessHandle::destroyForcibly);
+            dev.destroyForcibly();
+        }
+    }
+
+    @Test
+    void withTlsItPrintsTheVariablesOfAClientCertificate() throws Exception {
+        var output = evidence.directory().resolve("dev.out");
+        var data = "--data-dir=" + evidence.directory().resolve("data");
+        var port = "--port=" + freePorts(2);
+        var dev = start(output, "--tls", "--members=1", port, data);
+        try {
+            awaitOutput(output, "Press Ctrl-C");
+            var flags = Pattern.compile("ETCDCTL_(\\w+)=(\\S+)")
+                    .matcher(Files.readString(output))
+                    .results()
+                    .map(variable -> "--" + variable.group(1).toLowerCase(Locale.ROOT) + "=" + variable.group(2));
+            assertThat(new Ceteractl(flags.toList())
+                            .with("--command-timeout=20s")
+                            .ok("cluster status"))
+                    .contains("https://", "USES CA");
+            dev.destroy();
+            dev.waitFor();
+
+            assertThat(start(output, "--members=1", port, data).waitFor()).isEqualTo(1);
+            assertThat(output).content().contains("was created with --tls");
         } finally {
             dev.descendants().forEach(ProcessHandle::destroyForcibly);
             dev.destroyForcibly();

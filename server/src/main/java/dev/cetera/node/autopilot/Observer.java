@@ -42,8 +42,12 @@ public final class Observer {
         var config = engine.config();
         var memory = engine.machine().memory();
         var known = history.get();
-        return MemberReport.newBuilder()
-                .setState(MemberReport.State.RUNNING)
+        var report = MemberReport.newBuilder();
+        var clusterCa = engine.peers().clusterCa();
+        if (clusterCa.isPresent()) {
+            report.setClusterCa(clusterCa.get());
+        }
+        return report.setState(MemberReport.State.RUNNING)
                 .setID(engine.memberId())
                 .setName(config.name())
                 .setAutopilot(config.settings().get(MemberSetting.AUTOPILOT))

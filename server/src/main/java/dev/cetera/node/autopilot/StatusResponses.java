@@ -33,8 +33,12 @@ final class StatusResponses {
     private static MemberStatus describe(ObservedMember observed, long leader) {
         var member = observed.member();
         var voterRole = member.id() == leader ? MemberStatus.Role.LEADER : MemberStatus.Role.FOLLOWER;
-        return MemberStatus.newBuilder()
-                .setID(member.id())
+        var status = MemberStatus.newBuilder();
+        var report = observed.report();
+        if (report != null && report.hasClusterCa()) {
+            status.setClusterCa(report.getClusterCa());
+        }
+        return status.setID(member.id())
                 .setName(member.name())
                 .addAllPeerURLs(member.peerUrls())
                 .addAllClientURLs(member.clientUrls())

@@ -1,6 +1,7 @@
 package dev.cetera.node.spi;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClusterCaStatus;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
 import dev.cetera.api.ceterapb.MemberReport;
@@ -13,6 +14,7 @@ import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -142,6 +144,11 @@ public interface PeerClient {
     /// Returns why peers that require a certificate would reject this member's; empty if no reason is known.
     default String certificateRejection() {
         return "";
+    }
+
+    /// Returns the cluster CAs that this member uses and trusts; empty without `--cluster-ca`.
+    default Optional<ClusterCaStatus> clusterCa() {
+        return Optional.empty();
     }
 
     /// Fetches the cluster's ID and members. Called before this member has an ID of its own.

@@ -6,6 +6,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClusterCaStatus;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
 import dev.cetera.api.ceterapb.MemberReport;
@@ -29,12 +30,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the non-raft calls to peers over HTTP/1.1, each with a deadline, on the peer event loop. The key-value hash
@@ -64,6 +67,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private final AutopilotClient autopilot;
     private final long requestNanos;
     private final LongSupplier clusterId;
+    private volatile Supplier<Optional<ClusterCaStatus>> clusterCa = Optional::empty;
 
     /// Creates a client that uses the system resolver.
     ///
@@ -101,6 +105,15 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// it; a proxy between the members needs it to partition them.
     public void identifyAs(long memberId) {
         http.identifyAs(memberId);
+    }
+
+    public void reportClusterCaWith(Supplier<Optional<ClusterCaStatus>> status) {
+        clusterCa = status;
+    }
+
+    @Override
+    public Optional<ClusterCaStatus> clusterCa() {
+        return clusterCa.get();
     }
 
     // Versions and members

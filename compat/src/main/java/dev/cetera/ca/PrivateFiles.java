@@ -1,0 +1,74 @@
+package dev.cetera.ca;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+
+/// Writes files with mode 0600, atomically and durably. Stateless.
+final class PrivateFiles {
+    private PrivateFiles() {}
+
+    /// Writes a new file.
+    ///
+    /// @throws FileAlreadyExistsException if the path exists
+    static void create(Path file, String text) throws IOException {
+        write(file.toAbsolutePath(), text, false);
+    }
+
+    /// Writes a file, or replaces the target of a symbolic link. The owner is kept, because root may replace the file
+    /// of a service.
+    static void replace(Path file, String text) throws IOException {
+        write(Files.exists(file) ? file.toRealPath() : file.toAbsolutePath(), text, true);
+    }
+
+    private static void write(Path file, String text, boolean replace) throws IOException {
+        var directory = Objects.requireNonNullElse(file.getParent(), file);
+        if (!Files.isDirectory(directory)) {
+            throw new NoSuchFileException(directory.toString());
+        }
+        // A temporary file has mode 0600 from its creation.
+        var temporary = Files.createTempFile(directory, "." + file.getFileName(), ".tmp");
+        try {
+            try (var channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+                var bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
+                while (bytes.hasRemaining()) {
+                    var _ = channel.write(bytes);
+                }
+                if (replace && Files.exists(file) && !Files.getOwner(file).equals(Files.getOwner(temporary))) {
+                    Files.setOwner(temporary, Files.getOwner(file));
+                }
+                channel.force(true);
+            }
+            if (replace) {
+                Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            } else {
+                link(temporary, file);
+            }
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+        try (var channel = FileChannel.open(directory)) {
+            channel.force(true);
+        }
+    }
+
+    /// Unlike a rename, a link fails atomically if the file exists.
+    private static void link(Path temporary, Path file) throws IOException {
+        try {
+            Files.createLink(file, temporary);
+        } catch (FileAlreadyExistsException exists) {
+            throw exists;
+        } catch (FileSystemException | UnsupportedOperationException noHardLinks) {
+            Files.move(temporary, file);
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package dev.cetera.ctl.command.cluster;
+
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberStatus;
+import dev.cetera.ca.ClusterCa;
+import dev.cetera.ca.ClusterCaFile;
+import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.line.Flag;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/// The `ca` commands, which manage the file of `--cluster-ca`. Stateless.
+public final class CaCommands {
+    private static final Flag CA_VALIDITY = Flag.duration("validity", "87600h0m0s", "validity of the new CAs");
+
+    public static final Command<Session> CA = Command.group(
+            "ca <subcommand>",
+            "Creates and rotates the cluster CA file, and issues certificates",
+            List.of(),
+            List.of(
+                    Command.of(
+                            "init <file>",
+                            "Writes a new file with a peer CA and a client CA, for --cluster-ca",
+                            CaCommands::init,
+                            CA_VALIDITY),
+                    Command.of(
+                            "issue <file> <name>",
+                            "Writes the certificate files of a client, or of an etcd member",
+                            IssueCommand::run,
+                            Flag.text("output-dir", ".", "directory for the files"),
+                            Flag.duration("validity", "0s", "validity of the certificate; 0 means as long as the CA"),
+                            Flag.bool("peer", false, "write the files of an etcd member, for both of its ports"),
+                            Flag.list("san", "", "with --peer, the host names and IP addresses of the member's URLs"),
+                            Flag.bool("force", false, "replace existing files")),
+                    Command.of(
+                            "rotate <file>",
+                            "Adds new CAs to the file, or drops the old ones",
+                            CaCommands::rotate,
+                            CA_VALIDITY,
+                            Flag.bool(
+                                    "drop", false, "drop the old CAs, if the cluster reports that no member uses them"),
+                            Flag.bool("force", false, "with --drop, do not query the cluster"))));
+
+    private CaCommands() {}
+
+    private static void init(Session session) throws CommandException, IOException {
+        session.needs(session.words().size() == 1, "ca init takes one argument: the file");
+        var file = Path.of(session.word(0));
+        var ca = ClusterCa.generate(Instant.now(), validity(session));
+        try {
+            ClusterCaFile.create(file, ca);
+        } catch (FileAlreadyExistsException _) {
+            throw new CommandException(ExitCode.ERROR, file + " exists; to replace its CAs, use 'ca rotate'");
+        }
+        session.say("Created CA " + ca.activeId() + " in " + file + ", valid until " + ca.activeExpiry() + ".");
+        session.say("Keep the file secret. Copy it to each member, and start them with --cluster-ca.");
+    }
+
+    private static void rotate(Session session) throws CommandException, IOException {
+        session.needs(session.words().size() == 1, "ca rotate takes one argument: the file");
+        var flags = session.flags();
+        session.needs(flags.is("drop") || !flags.is("force"), "--force requires --drop");
+        session.needs(!flags.is("drop") || !flags.isGiven("validity"), "--validity cannot be used with --drop");
+        var file = Path.of(session.word(0));
+        var ca = ClusterCaFile.read(file);
+        if (flags.is("drop")) {
+            drop(session, file, ca);
+            return;
+        }
+        if (ca.isRotating()) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    "the rotation from CA " + ca.retiringId() + " to " + ca.activeId()
+                            + " is in progress; finish it with --drop");
+        }
+        var next = ca.rotate(Instant.now(), validity(session));
+        ClusterCaFile.replace(file, next);
+        session.say("Added CA " + next.activeId() + " to " + file + ", valid until " + next.activeExpiry() + ". CA "
+                + next.retiringId() + " is still trusted. Next:");
+        session.say("1. Copy the file to each member.");
+        session.say("2. Give each client and each etcd member new files from 'ca issue'.");
+        session.say("3. Run 'ca rotate --drop', and copy the file again.");
+    }
+
+    private static void drop(Session session, Path file, ClusterCa ca) throws CommandException, IOException {
+        if (!ca.isRotating()) {
+            throw new CommandException(ExitCode.ERROR, file + " has no old CAs; run 'ca rotate' without --drop first");
+        }
+        if (!session.flags().is("force")) {
+            var obstacles = obstacles(StatusCommand.query(session), ca.activeId());
+            if (!obstacles.isEmpty()) {
+                throw new CommandException(
+                        ExitCode.ERROR,
+                        "not every member is known to use CA " + ca.activeId() + ": " + String.join("; ", obstacles)
+                                + ". Once they have their new files, repeat this; --force skips the check");
+            }
+        }
+        ClusterCaFile.replace(file, ca.dropRetiring());
+        session.say("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
+    }
+
+    private static List<String> obstacles(ClusterStatusResponse status, String activeId) {
+        return status.getMembersList().stream()
+                .filter(member -> !member.getClusterCa().getActiveID().equals(activeId))
+                .map(member -> "member " + Long.toHexString(member.getID()) + " (" + GoStrconv.quote(member.getName())
+                        + ") " + obstacle(member))
+                .toList();
+    }
+
+    private static String obstacle(MemberStatus member) {
+        if (member.hasClusterCa()) {
+            return "uses CA " + GoStrconv.quote(member.getClusterCa().getActiveID());
+        }
+        return member.getHealth() == MemberStatus.Health.UNREACHABLE
+                ? "is unreachable"
+                : "is etcd, or has no --cluster-ca";
+    }
+
+    private static Duration validity(Session session) throws CommandException {
+        var validity = session.flags().duration("validity");
+        session.needs(validity.toSeconds() > 0, "--validity must be at least 1s");
+        return validity;
+    }
+}

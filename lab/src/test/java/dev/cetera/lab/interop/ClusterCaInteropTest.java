@@ -1,0 +1,245 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.Tls;
+import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.lab.cluster.ApiServer;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// `--cluster-ca` with real processes, by the procedures of the manual.
+@Tag("interop")
+class ClusterCaInteropTest {
+    private static final Program OURS =
+            Program.underTest().withFlags("--autopilot", "--initial-cluster-release=latest");
+
+    /// A busy machine must not cause an election, which may fail a request.
+    private static final String ELECTION_TIMEOUT = "--election-timeout=5000";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void renewalAndRotationFailNoRequestInAClusterWithAnEtcdMember() throws Exception {
+        var file = path("cluster.pem");
+        Ceteractl.OFFLINE.ok("ca init " + file);
+        var s1 = member("s1");
+        var s2 = member("s2");
+        var go = member("go");
+        var ours = OURS.withFlags("--cluster-ca-cert-validity=8s", ELECTION_TIMEOUT);
+        copyTo(file, s1, s2);
+        s1.launch(ours, secure(s1, "--cluster-ca=" + path("s1.pem"), "--initial-cluster=s1=" + https(s1.peerUrl())));
+        s2.omitInitialCluster();
+        s2.launch(ours, secure(s2, "--cluster-ca=" + path("s2.pem"), "--join=" + https(s1.peerUrl())));
+        var aliceFlags = issue("alice");
+        var ctl = ctl(s1, aliceFlags);
+        awaitHealthyVoters(ctl, 2);
+
+        eventually(
+                "the learner is added",
+                () -> ctl.run("member add go --learner --peer-urls=" + https(go.peerUrl()))
+                                .code()
+                        == 0);
+        var initial = Stream.of(s1, s2, go)
+                .map(each -> each.name() + "=" + https(each.peerUrl()))
+                .collect(Collectors.joining(","));
+        var etcd = Program.etcd("3.7").withFlags(ELECTION_TIMEOUT, "--initial-cluster-state=existing");
+        go.launch(etcd.withFlags(issue("go --peer --san=127.0.0.1")), secure(go, "--initial-cluster=" + initial));
+        eventually("the learner is promoted", () -> ctl.run("member promote go").code() == 0);
+        awaitHealthyVoters(ctl, 3);
+        // The lag of etcd comes from its client port.
+        eventually(
+                "the lag of etcd is known",
+                () -> !ctl.ok("cluster status -w json").contains("\"lag\":-1"));
+
+        var stop = new AtomicBoolean();
+        var written = new AtomicLong();
+        try (var client = javaClient(s1, s2)) {
+            var writer = CompletableFuture.runAsync(
+                    () -> {
+                        while (!stop.get()) {
+                            client.kv().put("counter", Long.toString(written.get() + 1));
+                            written.incrementAndGet();
+                        }
+                    },
+                    Thread.ofVirtual()::start);
+            var firstExpiry = presentedExpiry(s2);
+
+            // One member has the new CAs. The other, etcd and the clients know only the old ones.
+            ctl.ok("ca rotate " + file);
+            copyTo(file, s1);
+            assertThat(ctl.run("ca rotate --drop " + file).err()).contains("(\"s2\") uses CA", "(\"go\") is etcd");
+            assertThat(ctl.doctor("").messages("cluster-ca")).anyMatch(message -> message.contains("different"));
+            etcdctl(aliceFlags, s1, s2, go);
+
+            // etcd gets the new CAs before s2.
+            go.terminate();
+            go.launch(etcd.withFlags(issue("go --peer --san=127.0.0.1")), secure(go));
+            issue("alice");
+            awaitHealthyVoters(ctl, 3);
+            etcdctl(aliceFlags, s1, s2, go);
+            copyTo(file, s2);
+            assertThat(ctl.run("ca rotate --drop " + file).err())
+                    .contains("is etcd")
+                    .doesNotContain("s2");
+
+            ctl.ok("ca rotate --drop --force " + file);
+            copyTo(file, s2, s1);
+            var api = apiServer(s1, s2, go);
+            api.awaitReady();
+            assertThat(api.post("/api/v1/namespaces", "{\"metadata\": {\"name\": \"secure\"}}"))
+                    .isEqualTo(201);
+
+            eventually(
+                    "the first certificates have expired", () -> Instant.now().isAfter(firstExpiry));
+            assertThat(presentedExpiry(s2)).isAfter(firstExpiry);
+            etcdctl(aliceFlags, s1, s2, go);
+            long before = written.get();
+            eventually("a write after the rotation", () -> writer.isDone() || written.get() > before);
+            stop.set(true);
+            writer.join();
+        }
+        assertThat(ctl(go, aliceFlags).ok("get counter --print-value-only").strip())
+                .isEqualTo(written.toString());
+        assertThat(ctl(go, aliceFlags).ok("get /registry/namespaces/secure --keys-only"))
+                .contains("secure");
+        assertThat(ctl.ok("cluster status")).doesNotContainPattern("[0-9a-f]{8},[0-9a-f]{8}");
+    }
+
+    private Path path(String name) {
+        return evidence.directory().resolve(name);
+    }
+
+    private Member member(String name) throws IOException {
+        return evidence.closing(Member.in(evidence.directory(), name));
+    }
+
+    private void copyTo(Path file, Member... members) throws IOException {
+        for (var member : members) {
+            Files.copy(file, path(member.name() + ".pem"), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    /// Runs `ca issue`, and returns the flags that it prints for etcdctl or etcd.
+    private String[] issue(String arguments) {
+        return Ceteractl.OFFLINE
+                .ok("ca issue --force --output-dir=" + path("issued") + " " + path("cluster.pem") + " " + arguments)
+                .lines()
+                .filter(line -> line.startsWith("  --") && !line.contains("--etcd-"))
+                .flatMap(line -> Stream.of(line.strip().split(" ")))
+                .toArray(String[]::new);
+    }
+
+    static String https(String url) {
+        return url.replace("http:", "https:");
+    }
+
+    /// Returns flags that override the member's URLs with `https`, followed by `more`.
+    private static String[] secure(Member member, String... more) {
+        var urls = Stream.of(
+                "--listen-client-urls=" + https(member.endpoint()),
+                "--advertise-client-urls=" + https(member.endpoint()),
+                "--listen-peer-urls=" + https(member.peerUrl()),
+                "--initial-advertise-peer-urls=" + https(member.peerUrl()));
+        return Stream.concat(urls, Stream.of(more)).toArray(String[]::new);
+    }
+
+    private static String endpoints(Member... members) {
+        return Stream.of(members).map(member -> https(member.endpoint())).collect(Collectors.joining(","));
+    }
+
+    static Ceteractl ctl(Member member, String[] tlsFlags) {
+        return Ceteractl.OFFLINE
+                .with("--endpoints=" + endpoints(member), "--dial-timeout=20s", "--command-timeout=20s")
+                .with(tlsFlags);
+    }
+
+    private static void eventually(String what, Callable<Boolean> condition) {
+        Await.await(what, Cluster.PATIENCE, condition);
+    }
+
+    static void awaitHealthyVoters(Ceteractl ctl, int count) {
+        var healthyVoter = Pattern.compile("\"role\":\"(leader|follower)\",\"health\":\"healthy\"");
+        eventually(
+                count + " healthy voters",
+                () -> healthyVoter
+                                .matcher(ctl.run("cluster status -w json").out())
+                                .results()
+                                .count()
+                        == count);
+    }
+
+    private Client javaClient(Member... members) {
+        return Client.builder()
+                .endpoints(endpoints(members).split(","))
+                .tls(Tls.trusting(path("issued/ca.crt"))
+                        .withCertificate(path("issued/alice.crt"), path("issued/alice.key")))
+                .timeout(Cluster.PATIENCE)
+                .connect();
+    }
+
+    /// Writes through a new connection to each member.
+    private void etcdctl(String[] tlsFlags, Member... members) throws Exception {
+        for (var member : members) {
+            var command = new ArrayList<>(
+                    List.of(ReferencePrograms.path("etcdctl-3.7", "etcdctl").toString()));
+            command.addAll(List.of(tlsFlags));
+            command.addAll(List.of(
+                    "--endpoints=" + endpoints(member),
+                    "--dial-timeout=30s",
+                    "--command-timeout=30s",
+                    "put",
+                    "key",
+                    "value"));
+            var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+            try (var out = process.getInputStream()) {
+                assertThat(new String(out.readAllBytes(), StandardCharsets.UTF_8))
+                        .as(member.name())
+                        .endsWith("OK\n");
+            }
+        }
+    }
+
+    private ApiServer apiServer(Member... members) throws IOException {
+        var own = ClusterTls.generateRsa(Files.createDirectory(path("apiserver")));
+        var store = new ClusterTls(path("issued/ca.crt"), path("issued/alice.crt"), path("issued/alice.key"));
+        return evidence.closing(new ApiServer(evidence.directory(), own, endpoints(members), store));
+    }
+
+    private Instant presentedExpiry(Member member) throws IOException {
+        var context = TlsContexts.context(
+                path("issued/ca.crt"), path("issued/alice.crt"), path("issued/alice.key"), TlsContexts.Checks.ALL);
+        try (var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", member.clientEntrance())) {
+            return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
+                    .getNotAfter()
+                    .toInstant();
+        }
+    }
+}

@@ -1,0 +1,277 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.ca.ClusterCaFile;
+import dev.cetera.config.Config;
+import dev.cetera.embed.Cetera;
+import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Ports;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.CommonName;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// `ceteractl ca`, and a member with `--cluster-ca` in this process.
+class ClusterCaMemberTest {
+    private static final Ceteractl CTL = Ceteractl.OFFLINE;
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Path file;
+    private int clientPort;
+    private int peerPort;
+
+    @BeforeEach
+    void createFile() {
+        file = path("cluster.pem");
+        CTL.ok("ca init " + file);
+    }
+
+    @Test
+    void eachPortAcceptsOnlyItsOwnCaAndMembersAreNoUsers() throws Exception {
+        start("--name=root");
+        var root = issue(file, "root");
+        CTL.ok("ca issue " + file + " root --peer --san=localhost --output-dir=" + path("member"));
+        var peer = context("member/peer-ca.crt", "member/root-peer");
+        CTL.ok("ca init " + path("other.pem"));
+        issue(path("other.pem"), "other");
+
+        assertThat(get(context("root/ca.crt", "root/root"), clientPort, "/version"))
+                .contains("etcdserver");
+        assertThat(get(peer, peerPort, "/version")).contains("etcdserver");
+        assertRefused(context("member/peer-ca.crt", "root/root"), peerPort);
+        assertRefused(context("root/ca.crt", "member/root-peer"), clientPort);
+        assertRefused(context("root/ca.crt", "other/other"), clientPort);
+        assertRefused(TlsContexts.context(path("root/ca.crt"), null, null, TlsContexts.Checks.ALL), clientPort);
+
+        root.ok("user add root --no-password");
+        root.ok("auth enable");
+        root.ok("put key value");
+        assertThat(issue(file, "alice").run("get key").err()).contains("permission denied");
+        assertThat(client("member", "root").run("get key").err()).contains("user name is empty");
+        try (var socket = connect(peer, peerPort)) {
+            assertThat(CommonName.of((X509Certificate) socket.getSession().getPeerCertificates()[0]))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void aDroppedCaIsRefusedInResumedSessionsAndOpenConnectionsContinue() throws Exception {
+        start();
+        var old = issue(file, "old");
+        var copy = Files.copy(file, path("copy.pem"));
+        CTL.ok("ca rotate " + copy);
+        assertThat(CTL.run("ca rotate " + copy).err()).contains("in progress");
+        assertThat(old.run("ca rotate --drop " + copy).err()).contains("not every member", "uses CA");
+        var renewed = issue(copy, "new");
+        renewed.ok("put key value");
+
+        Files.copy(copy, file, StandardCopyOption.REPLACE_EXISTING);
+        var ca = ClusterCaFile.read(file);
+        assertThat(old.ok("cluster status")).contains("USES CA", ca.activeId() + "," + ca.retiringId());
+        assertThat(old.doctor("").messages("cluster-ca"))
+                .singleElement()
+                .asString()
+                .contains("in progress");
+        var resuming = context("new/ca.crt", "old/old");
+        assertThat(sessionStart(resuming)).as("the session is resumed").isEqualTo(sessionStart(resuming));
+
+        try (var open = connect(resuming, clientPort)) {
+            // A response shows that the member has admitted the connection.
+            open.getOutputStream()
+                    .write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(open.getInputStream().read()).isEqualTo('H');
+            renewed.ok("ca rotate --drop " + file);
+
+            assertRefused(resuming, clientPort);
+            assertRefused(context("new/ca.crt", "old/old"), clientPort);
+            assertThat(get(open, "/health")).contains("health");
+        }
+        assertThat(renewed.ok("cluster status -w json")).contains("\"trusts\":[\"" + ca.activeId() + "\"]");
+        assertThat(renewed.doctor("").faults()).isEmpty();
+    }
+
+    @Test
+    void aPartialFileKeepsThePreviousCasAndIsReportedLikeTheirExpiry() throws Exception {
+        Files.delete(file);
+        CTL.ok("ca init --validity=1000h " + file);
+        start();
+        var alice = issue(file, "alice");
+        var expiry = ClusterCaFile.read(file).activeExpiry();
+        var text = Files.readString(file);
+        Files.writeString(file, text.substring(0, text.length() / 2));
+
+        assertThat(alice.ok("cluster status")).contains("keeps its previous CAs", "partial copy");
+        var report = alice.doctor("");
+        assertThat(report.messages("cluster-ca")).singleElement().asString().contains("partial copy");
+        assertThat(report.messages("certificate-expiry"))
+                .singleElement()
+                .asString()
+                .contains("expires at " + expiry);
+        var metrics = get(context("alice/ca.crt", "alice/alice"), clientPort, "/metrics");
+        assertThat(metrics.lines().filter(line -> line.startsWith("cetera_certificate_expiry_timestamp_seconds{")))
+                .singleElement()
+                .satisfies(line -> assertThat(Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                        .isEqualTo((double) expiry.getEpochSecond()));
+
+        Files.writeString(file, text);
+        assertThat(alice.ok("cluster status")).doesNotContain("keeps");
+    }
+
+    @Test
+    void contradictingFlagsAndUnusableFilesStopTheStart() {
+        Map.of(
+                        "--cert-file=a",
+                        "cannot be used with --cert-file",
+                        "--peer-trusted-ca-file=a",
+                        "cannot be used with --peer-trusted-ca-file",
+                        "--peer-auto-tls",
+                        "cannot be used with --peer-auto-tls",
+                        "--client-crl-file=a",
+                        "cannot be used with --client-crl-file",
+                        "--cluster-ca-san=https://a",
+                        "neither a host name nor an IP address",
+                        "--cluster-ca-cert-validity=1s",
+                        "must be at least",
+                        "--cluster-ca=-----BEGIN PRIVATE KEY-----",
+                        "not its contents",
+                        "--cluster-ca=" + path("absent"),
+                        "no such file")
+                .forEach(
+                        (flag, message) -> assertThatThrownBy(() -> start(flag)).hasMessageContaining(message));
+        assertThatThrownBy(() -> Config.ofFlags("--cluster-ca-san=a")).hasMessageContaining("requires --cluster-ca");
+    }
+
+    @Test
+    void onlyDefaultUrlsBecomeHttps() {
+        var defaults = Config.ofFlags("--cluster-ca=a");
+        assertThat(defaults.addresses().toString())
+                .contains("https://localhost:2379")
+                .doesNotContain("http:");
+        assertThat(defaults.bootstrap().initialCluster()).isEqualTo("default=https://localhost:2380");
+
+        var clearPeers = Config.ofFlags("--cluster-ca=a", "--listen-peer-urls=http://localhost:2380");
+        assertThat(clearPeers.bootstrap().initialCluster()).isEqualTo("default=http://localhost:2380");
+    }
+
+    @Test
+    void commandsRefuseBadInputAndReplaceNoFileUnasked() throws Exception {
+        var before = Files.readString(file);
+        var issue = "ca issue " + file + " --output-dir=" + path("out") + " ";
+        assertThat(CTL.ok(issue + "alice")).contains("--etcd-keyfile=" + path("out/alice.key"));
+        CTL.ok(issue + "bob");
+        var key = Files.readString(path("out/alice.key"));
+        Files.createSymbolicLink(path("out/link.key"), file);
+
+        Map.of(
+                        "ca init " + file, "exists",
+                        "ca rotate --drop --force " + file, "has no old CAs",
+                        issue + "alice", "--force replaces it",
+                        issue + "link --force", "is the cluster CA file",
+                        issue + "../a", "cannot name the files",
+                        issue + "ca", "cannot name the files",
+                        issue + "a --peer", "requires --san",
+                        issue + "a --peer --san=a:1", "neither a host name",
+                        issue + "a --validity=-1h", "--validity must be")
+                .forEach((line, message) -> {
+                    var result = CTL.run(line);
+                    assertThat(result.code()).as(line).isNotZero();
+                    assertThat(result.err()).contains(message);
+                });
+        assertThat(file).hasContent(before);
+        assertThat(path("out/alice.key")).hasContent(key);
+    }
+
+    private void start(String... more) throws Exception {
+        try (var client = Ports.hold();
+                var peer = Ports.hold()) {
+            clientPort = client.getLocalPort();
+            peerPort = peer.getLocalPort();
+        }
+        var flags = new ArrayList<>(List.of(
+                "--cluster-ca=" + file,
+                "--data-dir=" + path("data"),
+                "--initial-cluster-release=latest",
+                "--listen-client-urls=https://127.0.0.1:" + clientPort,
+                "--advertise-client-urls=https://127.0.0.1:" + clientPort,
+                "--listen-peer-urls=https://127.0.0.1:" + peerPort,
+                "--initial-advertise-peer-urls=https://127.0.0.1:" + peerPort));
+        flags.addAll(List.of(more));
+        evidence.closing(Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {}))
+                .awaitServing(Cluster.PATIENCE.toMillis());
+    }
+
+    private Path path(String name) {
+        return evidence.directory().resolve(name);
+    }
+
+    private Ceteractl issue(Path from, String name) {
+        CTL.ok("ca issue " + from + " " + name + " --output-dir=" + path(name));
+        return client(name, name);
+    }
+
+    private Ceteractl client(String directory, String name) {
+        return CTL.with(
+                "--endpoints=https://127.0.0.1:" + clientPort,
+                "--dial-timeout=20s",
+                "--command-timeout=20s",
+                "--cacert=" + path(directory + "/ca.crt"),
+                "--cert=" + path(directory + "/" + name + ".crt"),
+                "--key=" + path(directory + "/" + name + ".key"));
+    }
+
+    private SSLContext context(String authorities, String identity) {
+        return TlsContexts.context(
+                path(authorities), path(identity + ".crt"), path(identity + ".key"), TlsContexts.Checks.ALL);
+    }
+
+    private static SSLSocket connect(SSLContext context, int port) throws IOException {
+        var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
+        socket.setSoTimeout((int) Cluster.PATIENCE.toMillis());
+        return socket;
+    }
+
+    private static String get(SSLContext context, int port, String path) throws IOException {
+        try (var socket = connect(context, port)) {
+            return get(socket, path);
+        }
+    }
+
+    private static String get(SSLSocket socket, String path) throws IOException {
+        var request = "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    private long sessionStart(SSLContext context) throws IOException {
+        try (var socket = connect(context, clientPort)) {
+            assertThat(get(socket, "/version")).contains("etcdserver");
+            return socket.getSession().getCreationTime();
+        }
+    }
+
+    /// The client trusts the member in each case, so the refusal is the member's.
+    private static void assertRefused(SSLContext context, int port) {
+        try {
+            assertThat(get(context, port, "/version")).isEmpty();
+        } catch (IOException refused) {
+            assertThat(refused).hasMessageNotContaining("x509").hasMessageNotContaining("timed out");
+        }
+    }
+}
