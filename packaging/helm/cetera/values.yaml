@@ -25,8 +25,11 @@ extraEnv: []
 # Quotas and rate limits, such as [{prefix: /registry/events/, max-bytes: 200MiB}]. A change restarts no pod.
 limits: []
 
-# Each side has TLS if it names a secret with the keys tls.crt, tls.key and ca.crt, or lets cert-manager write one.
 tls:
+  clusterCa:
+    # An existing secret whose key "cluster.pem" is the file of "ceteractl ca init". It gives clients and peers mutual TLS.
+    secretName: ""
+  # Otherwise, each side has TLS if it names a secret with the keys tls.crt, tls.key and ca.crt, or lets cert-manager write one.
   client:
     secretName: ""
     # Whether to request the certificate from cert-manager.

@@ -24,9 +24,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ include "cetera.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
-{{/* The URL scheme of tls.client or tls.peer. */}}
+{{/* The name of the secret with the cluster CA file, or nothing. */}}
+{{- define "cetera.caSecret" -}}
+{{- with (.Values.tls.clusterCa).secretName -}}
+{{- if or (include "cetera.tlsSecret" (list $ "client")) (include "cetera.tlsSecret" (list $ "peer")) (not $.Values.tls.client.requireCertificate) -}}
+{{- fail "tls.clusterCa provides mutual TLS for clients and peers, so tls.client and tls.peer must keep their defaults" -}}
+{{- end -}}
+{{ . }}
+{{- end -}}
+{{- end -}}
+
+{{/* The URL scheme. Takes the root context and "client" or "peer". */}}
 {{- define "cetera.scheme" -}}
-{{ if or .secretName .certManager }}https{{ else }}http{{ end }}
+{{ if or (include "cetera.caSecret" (index . 0)) (include "cetera.tlsSecret" .) }}https{{ else }}http{{ end }}
 {{- end -}}
 
 {{/* The name of the TLS secret, or nothing without TLS. Takes the root context and "client" or "peer". */}}
@@ -45,7 +55,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $members := list -}}
 {{- range until (int .Values.replicaCount) -}}
 {{- $pod := printf "%s-%d" (include "cetera.name" $) . -}}
-{{- $members = append $members (printf "%s=%s://%s.%s:2380" $pod (include "cetera.scheme" $.Values.tls.peer) $pod (include "cetera.domain" $)) -}}
+{{- $members = append $members (printf "%s=%s://%s.%s:2380" $pod (include "cetera.scheme" (list $ "peer")) $pod (include "cetera.domain" $)) -}}
 {{- end -}}
 {{- join "," $members -}}
 {{- end -}}
@@ -53,7 +63,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "cetera.endpoints" -}}
 {{- $urls := list -}}
 {{- range until (int .Values.replicaCount) -}}
-{{- $urls = append $urls (printf "%s://%s-%d.%s:2379" (include "cetera.scheme" $.Values.tls.client) (include "cetera.name" $) . (include "cetera.domain" $)) -}}
+{{- $urls = append $urls (printf "%s://%s-%d.%s:2379" (include "cetera.scheme" (list $ "client")) (include "cetera.name" $) . (include "cetera.domain" $)) -}}
 {{- end -}}
 {{- join "," $urls -}}
 {{- end -}}

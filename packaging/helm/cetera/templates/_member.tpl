@@ -1,7 +1,7 @@
 {{/* The pod template of the members. It must not depend on replicaCount, or scaling would restart them. */}}
 {{- define "cetera.memberPod" -}}
-{{- $client := include "cetera.scheme" .Values.tls.client -}}
-{{- $peer := include "cetera.scheme" .Values.tls.peer -}}
+{{- $client := include "cetera.scheme" (list . "client") -}}
+{{- $peer := include "cetera.scheme" (list . "peer") -}}
 metadata:
   labels: {{- include "cetera.labels" . | nindent 4 }}
   {{- with .Values.podAnnotations }}
@@ -41,7 +41,12 @@ spec:
         - --initial-cluster-state=$(INITIAL_CLUSTER_STATE)
         - --initial-cluster-token={{ .Release.Namespace }}.{{ include "cetera.name" . }}
         - --limits-file=/etc/cetera/limits/limits.yaml
-        {{- if eq $client "https" }}
+        {{- if include "cetera.caSecret" . }}
+        {{- $service := printf "%s.%s" (include "cetera.name" .) .Release.Namespace }}
+        - --cluster-ca=/etc/cetera/ca/cluster.pem
+        - --cluster-ca-san={{ include "cetera.name" . }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.{{ .Values.clusterDomain }}
+        {{- end }}
+        {{- if include "cetera.tlsSecret" (list . "client") }}
         - --cert-file=/etc/cetera/client/tls.crt
         - --key-file=/etc/cetera/client/tls.key
         {{- if .Values.tls.client.requireCertificate }}
@@ -49,7 +54,7 @@ spec:
         - --client-cert-auth
         {{- end }}
         {{- end }}
-        {{- if eq $peer "https" }}
+        {{- if include "cetera.tlsSecret" (list . "peer") }}
         - --peer-cert-file=/etc/cetera/peer/tls.crt
         - --peer-key-file=/etc/cetera/peer/tls.key
         - --peer-trusted-ca-file=/etc/cetera/peer/ca.crt
@@ -104,6 +109,9 @@ spec:
         - {name: data, mountPath: /var/lib/etcd}
         - {name: tmp, mountPath: /tmp}
         - {name: limits, mountPath: /etc/cetera/limits, readOnly: true}
+        {{- if include "cetera.caSecret" . }}
+        - {name: cluster-ca, mountPath: /etc/cetera/ca, readOnly: true}
+        {{- end }}
         {{- range $side := list "client" "peer" }}
         {{- with include "cetera.tlsSecret" (list $ $side) }}
         - {name: {{ $side }}-tls, mountPath: /etc/cetera/{{ $side }}, readOnly: true}
@@ -115,6 +123,9 @@ spec:
     - name: limits
       configMap:
         name: {{ include "cetera.name" . }}-limits
+    {{- if include "cetera.caSecret" . }}
+    {{- include "cetera.caVolume" . | nindent 4 }}
+    {{- end }}
     {{- range $side := list "client" "peer" }}
     {{- with include "cetera.tlsSecret" (list $ $side) }}
     - name: {{ $side }}-tls

@@ -41,10 +41,15 @@ app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
 {{- end -}}
 
 {{/*
-The variables with which ceteractl authenticates. The pod must mount the client secret.
+The variables with which ceteractl authenticates. The pod must mount the client secret, or run "cetera.issue".
 With optionalSecrets in the context, it starts even if the password's secret does not exist.
 */}}
 {{- define "cetera.clientEnv" -}}
+{{- if include "cetera.caSecret" . }}
+- {name: ETCDCTL_CACERT, value: /etc/cetera/client/ca.crt}
+- {name: ETCDCTL_CERT, value: /etc/cetera/client/cetera-chart.crt}
+- {name: ETCDCTL_KEY, value: /etc/cetera/client/cetera-chart.key}
+{{- end }}
 {{- if include "cetera.tlsSecret" (list . "client") }}
 - {name: ETCDCTL_CACERT, value: /etc/cetera/client/ca.crt}
 {{- if .Values.tls.client.requireCertificate }}
@@ -60,6 +65,24 @@ With optionalSecrets in the context, it starts even if the password's secret doe
 {{- end }}
 - {name: ETCDCTL_DIAL_TIMEOUT, value: 30s}
 - {name: ETCDCTL_COMMAND_TIMEOUT, value: 30s}
+{{- end -}}
+
+{{/* The volume with the cluster CA file. With optionalSecrets in the context, the secret need not exist. */}}
+{{- define "cetera.caVolume" -}}
+- name: cluster-ca
+  secret:
+    secretName: {{ include "cetera.caSecret" . | quote }}
+    {{- if (.Values.podSecurityContext).fsGroup }}
+    defaultMode: 0440
+    {{- end }}
+    {{- if .optionalSecrets }}
+    optional: true
+    {{- end }}
+{{- end -}}
+
+{{/* The command with which a pod that is not a member issues its client certificate. */}}
+{{- define "cetera.issue" -}}
+ceteractl ca issue /etc/cetera/ca/cluster.pem cetera-chart --output-dir=/etc/cetera/client --force >/dev/null
 {{- end -}}
 
 {{/* The variables for S3, other than those of s3.secretName. */}}

@@ -47,7 +47,7 @@ Takes the root context and the live members.
 {{- $changed := ne (index . 1 | splitList "," | first) ($wanted | splitList "," | first) -}}
 {{- $confirmation := printf "members-%s" (sha256sum $wanted | trunc 8) -}}
 {{- if and $changed (or (eq $root.Values.initialClusterState "new") (ne ($root.Values.confirmMembers | default "") $confirmation)) -}}
-{{- fail (printf "clusterDomain and tls.peer determine the peer URLs, which would become %s. Change them with 'etcdctl member update' first, then set initialClusterState=existing,confirmMembers=%s" $wanted $confirmation) -}}
+{{- fail (printf "clusterDomain, tls.clusterCa and tls.peer determine the peer URLs, which would become %s. Change them with 'etcdctl member update' first, then set initialClusterState=existing,confirmMembers=%s" $wanted $confirmation) -}}
 {{- end -}}
 {{- end -}}
 

@@ -1,5 +1,6 @@
 {{- if (.Values.backup).to -}}
 {{- $tls := include "cetera.tlsSecret" (list . "client") -}}
+{{- $ca := include "cetera.caSecret" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -21,7 +22,11 @@ spec:
       containers:
         - name: backup
           {{- include "cetera.containerSettings" . | nindent 10 }}
+          {{- if $ca }}
+          command: [/bin/bash, -ec, '{{ include "cetera.issue" . }}; exec ceteractl backup run "$@"', backup]
+          {{- else }}
           command: [/usr/local/bin/ceteractl, backup, run]
+          {{- end }}
           args:
             - {{ printf "--to=%s" .Values.backup.to | quote }}
             - --spool-dir=/var/spool/cetera/backup
@@ -57,6 +62,10 @@ spec:
           volumeMounts:
             - {name: spool, mountPath: /var/spool/cetera}
             - {name: tmp, mountPath: /tmp}
+            {{- if $ca }}
+            - {name: cluster-ca, mountPath: /etc/cetera/ca, readOnly: true}
+            - {name: issued, mountPath: /etc/cetera/client}
+            {{- end }}
             {{- if $tls }}
             - {name: client-tls, mountPath: /etc/cetera/client, readOnly: true}
             {{- end }}
@@ -68,6 +77,11 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        {{- if $ca }}
+        {{- include "cetera.caVolume" . | nindent 8 }}
+        - name: issued
+          emptyDir: {medium: Memory}
+        {{- end }}
         {{- with $tls }}
         - name: client-tls
           secret: {secretName: {{ . | quote }}}

@@ -9,6 +9,7 @@ not exist. Every reference is therefore optional, and without an old count the j
 {{- $count := include "cetera.liveCount" . | int -}}
 {{- $skipped := and (gt $count 0) (le $count (int .Values.replicaCount)) -}}
 {{- $tls := include "cetera.tlsSecret" (list . "client") -}}
+{{- $ca := include "cetera.caSecret" . -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -36,6 +37,9 @@ spec:
             - -ec
             - |
               for ((ordinal = ${OLD_COUNT:-0} - 1; ordinal >= {{ .Values.replicaCount }}; ordinal--)); do
+                {{- if $ca }}
+                {{ include "cetera.issue" . }}
+                {{- end }}
                 ceteractl cluster leave "{{ include "cetera.name" . }}-$ordinal" --if-present
               done
           env:
@@ -50,12 +54,21 @@ spec:
             limits: {memory: 256Mi}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- if $ca }}
+            - {name: cluster-ca, mountPath: /etc/cetera/ca, readOnly: true}
+            - {name: issued, mountPath: /etc/cetera/client}
+            {{- end }}
             {{- if $tls }}
             - {name: client-tls, mountPath: /etc/cetera/client, readOnly: true}
             {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- if $ca }}
+        {{- include "cetera.caVolume" (merge (dict "optionalSecrets" true) .) | nindent 8 }}
+        - name: issued
+          emptyDir: {medium: Memory}
+        {{- end }}
         {{- with $tls }}
         - name: client-tls
           secret: {secretName: {{ . | quote }}, optional: true}

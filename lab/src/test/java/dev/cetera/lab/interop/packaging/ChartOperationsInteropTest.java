@@ -10,6 +10,7 @@ import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestAuthority;
@@ -116,6 +117,42 @@ class ChartOperationsInteropTest {
     }
 
     @Test
+    void aReleaseWithAClusterCaIsRecordedAndScalesDown() throws Exception {
+        createNamespace("cetera-c");
+        var file = EVIDENCE.directory().resolve("cluster.pem");
+        var client = EVIDENCE.directory().resolve("alice");
+        Ceteractl.OFFLINE.ok("ca init " + file);
+        Ceteractl.OFFLINE.ok("ca issue " + file + " alice --output-dir=" + client);
+        createSecret("ca", Map.of("cluster.pem", Files.readString(file)));
+        var store = EVIDENCE.closing(
+                        new Minio(Files.createDirectory(EVIDENCE.directory().resolve("store-c"))))
+                .start();
+        createSecret("s3", store.environment());
+        var backup = Minio.BUCKET + "/cluster-ca";
+        var install = "install RELEASE CHART" + WAIT
+                + " --set=tls.clusterCa.secretName=ca,replicaCount=2,s3.secretName=s3,backup.to=" + backup;
+        assertThat(refusal(install + ",tls.peer.secretName=peer")).contains("must keep their defaults");
+
+        helm(install).result();
+        scheme = "https";
+        credentials = " --cacert=DIR/ca.crt --cert=DIR/alice.crt --key=DIR/alice.key".replace("DIR", client.toString());
+        ctl("put key recorded");
+        awaitFirstPut(store, backup);
+        helm("upgrade RELEASE CHART --reuse-values --set=replicaCount=1" + WAIT).result();
+        memberIds(1);
+    }
+
+    private void awaitFirstPut(Minio store, String backup) {
+        var log = new ArrayList<>(List.of("env"));
+        store.environment().forEach((name, value) -> log.add(name + "=" + value));
+        log.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
+        Await.await("the put in the backup", PATIENCE, () -> {
+            var list = kubelet.exec(pod(0), log);
+            return list.exitCode() == 0 && lastRevision(list.result()) >= 2;
+        });
+    }
+
+    @Test
     void aReleaseWithCertificatesIsRecordedAndRestored() throws Exception {
         createNamespace("cetera-b");
         var store = EVIDENCE.closing(new Minio(EVIDENCE.directory())).start();
@@ -134,13 +171,7 @@ class ChartOperationsInteropTest {
         credentials = " --cacert=DIR/ca.crt --cert=DIR/tls.crt --key=DIR/tls.key".replace("DIR", "/etc/cetera/client");
         awaitReady(0);
         ctl("put key recorded");
-        var log = new ArrayList<>(List.of("env"));
-        store.environment().forEach((name, value) -> log.add(name + "=" + value));
-        log.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
-        Await.await("the put in the backup", PATIENCE, () -> {
-            var list = kubelet.exec(pod(0), log);
-            return list.exitCode() == 0 && lastRevision(list.result()) >= 2;
-        });
+        awaitFirstPut(store, backup);
 
         uninstall();
         var restore = install + ",replicaCount=2,restore.from=" + backup + WAIT;
