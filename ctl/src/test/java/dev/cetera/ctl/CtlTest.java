@@ -30,6 +30,7 @@ class CtlTest {
                 \tdel
                 \tlease
                 \tlock
+                \tca
 
                 Run 'ceteractl --help' for usage.
                 """);

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,6 +44,8 @@ class ClusterCaInteropTest {
 
     /// A busy machine must not cause an election, which may fail a request.
     private static final String ELECTION_TIMEOUT = "--election-timeout=5000";
+
+    private static final Duration WRITE_PAUSE = Duration.ofMillis(20);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -87,6 +91,7 @@ class ClusterCaInteropTest {
                         while (!stop.get()) {
                             client.kv().put("counter", Long.toString(written.get() + 1));
                             written.incrementAndGet();
+                            LockSupport.parkNanos(WRITE_PAUSE.toNanos());
                         }
                     },
                     Thread.ofVirtual()::start);

@@ -133,6 +133,7 @@ class ArchiveInteropTest {
                 .isEqualTo("FLR");
         assertThat(asNobody(pprof + "heap")).contains("java.lang.String");
         member.terminate();
+        assertThat(asNobody("ceteractl ca init cluster.pem")).contains("Created CA");
 
         assertThat(sandbox.run("cat \"$1/runtime/release\"", HOME))
                 .contains("jdk.naming.dns")
