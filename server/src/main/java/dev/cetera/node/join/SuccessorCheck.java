@@ -38,7 +38,8 @@ public record SuccessorCheck(
 
     private void query(Membership own, int rounds) {
         var queries = Stream.concat(
-                        own.members().stream().flatMap(member -> member.peerUrls().stream()),
+                        Stream.concat(own.members().stream(), environment.link().knownRemotes().stream())
+                                .flatMap(member -> member.peerUrls().stream()),
                         ClusterHistory.ofFlags(config).members().stream().map(KnownMember::getPeerURL))
                 .filter(url -> !config.peerUrls().contains(url))
                 .distinct()
