@@ -384,6 +384,14 @@ final class Network {
         }
 
         @Override
+        public List<String> announcedUrls(long member) {
+            return byUrl.keySet().stream()
+                    .filter(url -> byUrl.get(url) == remotes.get(member))
+                    .sorted()
+                    .toList();
+        }
+
+        @Override
         public List<Member> knownRemotes() {
             return new TreeMap<>(byUrl)
                     .entrySet().stream()

@@ -103,7 +103,15 @@ final class SimPeerClient implements PeerClient {
 
     @Override
     public CompletableFuture<Versions> versions(Member member) {
-        return send(member.peerUrls().getFirst(), (peer, response) -> {
+        var result = versionsAt(member.peerUrls().getFirst());
+        for (var url : member.peerUrls().subList(1, member.peerUrls().size())) {
+            result = result.exceptionallyCompose(_ -> versionsAt(url));
+        }
+        return result;
+    }
+
+    private CompletableFuture<Versions> versionsAt(String peerUrl) {
+        return send(peerUrl, (peer, response) -> {
             // Omit the program name, so that members propose plaintext passwords, as the reference log expects.
             response.complete(peer.engine().versions().withProgram(""));
         });

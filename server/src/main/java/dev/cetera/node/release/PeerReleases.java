@@ -103,7 +103,7 @@ public final class PeerReleases implements ReleaseSource {
         }
         var query = new Query(connection, cluster, new CompletableFuture<>());
         queries.put(member.id(), query);
-        var _ = client.versions(member).whenComplete((response, _) -> {
+        var _ = client.versions(withAnnouncedUrls(member)).whenComplete((response, _) -> {
             if (response != null && query.equals(queries.get(member.id()))) {
                 responses.put(member.id(), response);
             }
@@ -114,6 +114,14 @@ public final class PeerReleases implements ReleaseSource {
             onResponse.run();
         });
         return query.completion();
+    }
+
+    /// An entry may wait for the release of a member whose move follows it in the log.
+    private Member withAnnouncedUrls(Member member) {
+        var urls = Stream.concat(member.peerUrls().stream(), transport.announcedUrls(member.id()).stream())
+                .distinct()
+                .toList();
+        return new Member(member.id(), urls, member.name(), member.clientUrls(), member.learner());
     }
 
     private boolean isCurrent(Query query, long connection, @Nullable Version cluster) {

@@ -30,6 +30,12 @@ public interface RaftTransport {
         return List.of();
     }
 
+    /// Returns the peer URLs that a member has named in its latest request. They differ from those in this member's log
+    /// if it has yet to apply a `member update`.
+    default List<String> announcedUrls(long member) {
+        return List.of();
+    }
+
     /// Returns the [dev.cetera.loop.TimeSource#nanos] time since which `member` has been continuously reachable, or
     /// empty if it is unreachable.
     OptionalLong activeSince(long member);

@@ -6,7 +6,6 @@ import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import io.netty.handler.codec.http.HttpHeaders;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -95,18 +94,18 @@ final class HandlerContext {
         return new Check.Passed();
     }
 
-    /// Registers the sender as a remote, so that this member can respond even if it is not in the membership yet.
-    void addRemote(HttpHeaders headers) {
+    /// Records the sender's URLs, so that this member can respond even if its membership lacks them.
+    void recordSender(HttpHeaders headers) {
         var from = id(headers.get(RequestFactory.SERVER_FROM, ""));
         if (from != null) {
-            addRemote(from, headers);
+            recordSender(from, headers);
         }
     }
 
-    void addRemote(long from, HttpHeaders headers) {
+    void recordSender(long from, HttpHeaders headers) {
         var urls = headers.get(RequestFactory.PEER_URLS, "");
-        if (!urls.isEmpty() && transport.peer(from) == null) {
-            transport.addRemote(from, List.of(urls.split(",", -1)));
+        if (!urls.isEmpty()) {
+            transport.onAnnouncement(from, urls);
         }
     }
 

@@ -54,6 +54,10 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     private final ExecutorService files;
     private final Map<Long, Peer> peers = new ConcurrentHashMap<>();
     private final Map<Long, Remote> remotes = new ConcurrentHashMap<>();
+
+    /// The header with each peer's URLs, from its latest request.
+    private final Map<Long, String> announced = new ConcurrentHashMap<>();
+
     private final HandlerContext context;
     private volatile @Nullable PeerContext peerContext;
 
@@ -184,6 +188,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
             }
         }
         for (long id : removedIds) {
+            announced.remove(id);
             var peer = peers.remove(id);
             if (peer != null) {
                 peer.close();
@@ -238,6 +243,21 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     @Override
     public List<Member> knownRemotes() {
         return remotes.values().stream().map(Remote::member).toList();
+    }
+
+    @Override
+    public List<String> announcedUrls(long member) {
+        var urls = List.of(announced.getOrDefault(member, "").split(",", -1));
+        return urls.size() > MAX_REMOTE_URLS || PeerUrl.parseAll(urls) == null ? List.of() : urls;
+    }
+
+    /// Records the URLs that the sender of a request has named, separated by commas.
+    void onAnnouncement(long id, String peerUrls) {
+        if (peers.containsKey(id)) {
+            announced.put(id, peerUrls);
+        } else {
+            addRemote(id, List.of(peerUrls.split(",", -1)));
+        }
     }
 
     /// Adds a remote from a request's headers or a fetched member list. Does nothing if the ID is already a peer.

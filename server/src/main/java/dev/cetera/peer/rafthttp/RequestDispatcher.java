@@ -54,7 +54,7 @@ final class RequestDispatcher {
             case Check.Refused(String why) -> {
                 return responder.refuse(412, why);
             }
-            case Check.Passed _ -> context.addRemote(request.headers());
+            case Check.Passed _ -> context.recordSender(request.headers());
         }
         responder.sendContinue();
         return switch (path) {
@@ -121,8 +121,8 @@ final class RequestDispatcher {
             return responder.refuse(410, "removed member");
         }
         var peer = context.peer(from);
+        context.recordSender(from, request.headers());
         if (peer == null) {
-            context.addRemote(from, request.headers());
             peerContext
                     .log()
                     .merged(

@@ -179,6 +179,17 @@ final class PeerTransportTest {
     }
 
     @Test
+    void theAnnouncedUrlOfAPeerThatHasMovedIsKnown() {
+        var one = member(1);
+        var two = member(2);
+        two.start(Member.of(1, List.of("http://127.0.0.1:1"), "m1"), two.asMember());
+        assertThat(two.peers.announcedUrls(1)).isEmpty();
+        one.start(one.asMember(), two.asMember());
+        await("it has dialed", SOON, () -> !two.peers.announcedUrls(1).isEmpty());
+        assertThat(two.peers.announcedUrls(1)).isEqualTo(one.asMember().peerUrls());
+    }
+
+    @Test
     void streamsComeBackAfterARestart() throws Exception {
         var one = member(1);
         var two = member(2);
