@@ -27,7 +27,6 @@ import io.grpc.ServerServiceDefinition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -45,7 +44,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.LogManager;
@@ -488,9 +489,9 @@ final class MainTest {
         return ((Outcome.Run) CommandLine.read(args, Map.of())).config();
     }
 
-    /// A client that is refused fails over to another member; one that is accepted waits.
+    /// A TCP probe may have to succeed before the next member is started, but clients must not wait here.
     @Test
-    void theClientPortIsReservedButRefusesConnectionsUntilTheMemberServes() throws Exception {
+    void theClientPortRespondsWith503WhileTheMemberWaitsForAQuorum() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         int port = freePort();
         var config = withClientUrls(
@@ -498,7 +499,7 @@ final class MainTest {
         try (var cetera = startMember(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
-            assertThatThrownBy(() -> new Socket(QUIET, port).close()).isInstanceOf(ConnectException.class);
+            awaitStartupResponse(http, port);
             assertThatThrownBy(() -> startMember(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
                     .hasMessage("listen tcp " + QUIET + ":" + port + ": bind: address already in use");
             fake.ready.complete(null);
@@ -506,6 +507,43 @@ final class MainTest {
             assertThat(http.send(page(port, "/version"), BodyHandlers.ofString())
                             .statusCode())
                     .isEqualTo(200);
+        }
+    }
+
+    private static void awaitStartupResponse(HttpClient http, int port) {
+        Await.await("the port responds", Duration.ofSeconds(60), () -> {
+            try {
+                return http.send(page(port, "/version"), BodyHandlers.ofString())
+                                .statusCode()
+                        == 503;
+            } catch (IOException refused) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void theClientPortRespondsWith503WhileAutopilotWaitsForOtherMembers(@TempDir Path data) throws Exception {
+        int port = freePort();
+        var self = "http://" + QUIET + ":" + freePort();
+        var config = withClientUrls(
+                "http://" + QUIET + ":" + port,
+                "--autopilot",
+                "--data-dir=" + data,
+                "--listen-peer-urls=" + self,
+                "--initial-advertise-peer-urls=" + self,
+                "--initial-cluster=s1=" + self + ",s2=http://" + QUIET + ":" + freePort());
+        var cancelled = new AtomicBoolean();
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor();
+                var http = HttpClient.newHttpClient()) {
+            var start = threads.submit(() ->
+                    Standalone.start(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}, cancelled::get));
+            try {
+                awaitStartupResponse(http, port);
+            } finally {
+                cancelled.set(true);
+            }
+            assertThatThrownBy(start::get).hasMessageContaining("stopped while waiting to join a cluster");
         }
     }
 

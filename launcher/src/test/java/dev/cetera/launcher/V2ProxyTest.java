@@ -18,6 +18,7 @@ import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TlsPolicy;
+import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -227,6 +228,19 @@ class V2ProxyTest {
             clientUrls.add(serve(V2ProxyTest::echo));
             assertThat(send(awaitEndpoints(proxy), "PUT", "/k").statusCode()).isEqualTo(201);
         }
+    }
+
+    @Test
+    void aWriteSkipsMembersThatAreStarting() throws Exception {
+        var arrived = new AtomicInteger();
+        HttpHandler starting = exchange -> {
+            arrived.incrementAndGet();
+            exchange.getResponseHeaders().add(StartupResponse.HEADER, "1");
+            respond(exchange, 503, StartupResponse.REASON);
+        };
+        clientUrls.addAll(List.of(serve(starting), serve(starting)));
+        assertThat(send(ready(), "POST", "/v2/keys/queue").statusCode()).isEqualTo(502);
+        assertThat(arrived).hasValue(2);
     }
 
     @Test

@@ -32,7 +32,9 @@ final class DiscoveryStep {
         if (Discovery.usesService(config)) {
             checkCanStart(config);
         }
-        return config.toBuilder().bootstrap(Discovery.join(config)).build();
+        try (var _ = new StartupPorts(config)) {
+            return config.toBuilder().bootstrap(Discovery.join(config)).build();
+        }
     }
 
     /// Checks for the most common configuration errors first, because a registration permanently takes one of the

@@ -114,7 +114,7 @@ final class JoinStep {
         DiscoveryStep.checkCanStart(config);
         var ports = new ArrayList<HttpListener>();
         var eventLoops = EventLoops.best();
-        try {
+        try (var _ = new StartupPorts(config)) {
             var listeners = new Listeners(config, eventLoops, () -> true);
             var dialing = listeners.dialing();
             var _ = listeners.clients();

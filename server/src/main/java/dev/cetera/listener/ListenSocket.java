@@ -1,10 +1,9 @@
 package dev.cetera.listener;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.logs.Log;
 import dev.cetera.net.BindFailure;
-import dev.cetera.net.PortReservation;
 import dev.cetera.net.SocketFiles;
+import dev.cetera.net.StartupPort;
 import io.grpc.Server;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,13 +15,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by `this`.
 final class ListenSocket {
-    private static final Log LOG = Log.of("embed");
-
     private final MuxListener.Address address;
     private final Server server;
 
     @GuardedBy("this")
-    private @Nullable PortReservation reservation;
+    private @Nullable StartupPort reservation;
 
     @GuardedBy("this")
     private boolean listening;
@@ -36,12 +33,12 @@ final class ListenSocket {
         return server;
     }
 
-    /// Reserves a fixed TCP port. Port 0, which no client knows in advance, and a Unix socket listen at once. A
-    /// port that is to be shared with other sockets is not reserved.
+    /// Occupies a fixed TCP port with a [StartupPort]. Port 0, which no client knows in advance, and a Unix socket
+    /// listen at once.
     synchronized void reserve() throws BindFailure {
         if (address.socket() instanceof InetSocketAddress fixed && fixed.getPort() != 0) {
             try {
-                reservation = address.options().reusePort() ? null : PortReservation.of(fixed);
+                reservation = StartupPort.open(fixed, address.options().reusePort(), StartupPort.REFUSAL);
             } catch (IOException failed) {
                 throw failure(failed);
             }
@@ -77,10 +74,9 @@ final class ListenSocket {
 
     @GuardedBy("this")
     private void release() {
-        try (var _ = reservation) {
+        if (reservation != null) {
+            reservation.close();
             reservation = null;
-        } catch (IOException failed) {
-            LOG.warning("cannot release " + address.shown() + " (" + failed.getMessage() + ")");
         }
     }
 

@@ -150,8 +150,7 @@ public final class MuxListener implements AutoCloseable {
         this.services = services;
     }
 
-    /// Binds all client addresses. A fixed TCP port refuses connections until [#listen] or [#serve], so that
-    /// clients fail over to another member instead of waiting for this one.
+    /// Binds all client addresses. Until [#listen] or [#serve], a fixed TCP port is a [dev.cetera.net.StartupPort].
     ///
     /// @param maxMessageBytes the maximum request size; the services reject larger requests
     /// @param front see [#forMembers]

@@ -10,7 +10,7 @@ import java.nio.channels.SocketChannel;
 
 /// Holds a TCP port with a socket that is bound but does not listen. The kernel refuses connections to the port, and
 /// neither lets another socket listen on it nor picks it for an outgoing connection. Thread-safe.
-public final class PortReservation implements Closeable {
+final class PortReservation implements Closeable {
     private final SocketChannel socket;
 
     private PortReservation(SocketChannel socket) {
@@ -20,7 +20,7 @@ public final class PortReservation implements Closeable {
     /// Reserves an address.
     ///
     /// @throws IOException if a server could not listen on the address
-    public static PortReservation of(InetSocketAddress address) throws IOException {
+    static PortReservation of(InetSocketAddress address) throws IOException {
         if (address.isUnresolved()) {
             throw new UnknownHostException("no such host");
         }

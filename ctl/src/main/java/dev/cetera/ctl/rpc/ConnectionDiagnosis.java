@@ -3,6 +3,7 @@ package dev.cetera.ctl.rpc;
 import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.version.StartupResponse;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -10,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ public final class ConnectionDiagnosis {
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
     private static final String SILENT = "accepts connections but does not respond";
+    private static final String CLOSED_IN_HANDSHAKE = ConnectFailures.WITHOUT_TLS + ", or " + StartupResponse.REASON;
     private static final int LENGTH_BYTES = 3;
     private static final int SETTINGS = 4;
 
@@ -115,9 +118,12 @@ public final class ConnectionDiagnosis {
             } catch (SocketTimeoutException e) {
                 return Optional.of(SILENT);
             } catch (SSLException e) {
-                return Optional.of(failures().handshake(e));
+                return Optional.of(
+                        e.getCause() instanceof EOFException
+                                ? CLOSED_IN_HANDSHAKE
+                                : failures().handshake(e));
             } catch (SocketException | EOFException e) {
-                return Optional.of(ConnectFailures.WITHOUT_TLS);
+                return Optional.of(CLOSED_IN_HANDSHAKE);
             }
             // With TLS 1.3, a server rejects a client certificate only after the client's handshake has completed.
             return greeting(secure);
@@ -142,6 +148,13 @@ public final class ConnectionDiagnosis {
             var answer = socket.getInputStream().readNBytes(LENGTH_BYTES + 1);
             if (answer.length > LENGTH_BYTES && answer[LENGTH_BYTES] == SETTINGS) {
                 return Optional.empty();
+            }
+            var in = socket.getInputStream();
+            var rest = in.readNBytes(Math.min(in.available(), StartupResponse.START_BYTES - answer.length));
+            var start =
+                    ByteBuffer.allocate(StartupResponse.START_BYTES).put(answer).put(rest);
+            if (StartupResponse.begins(start.flip())) {
+                return Optional.of(StartupResponse.REASON);
             }
         } catch (SocketTimeoutException e) {
             return Optional.of(SILENT);

@@ -2,6 +2,7 @@ package dev.cetera.ctl.v2;
 
 import dev.cetera.ctl.v2.V2Request.Kind;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -142,6 +143,9 @@ final class V2Client implements AutoCloseable {
         var pending = http.sendAsync(builder.build(), HttpResponse.BodyHandlers.ofString());
         try {
             var response = pending.get(remainingNanos, TimeUnit.NANOSECONDS);
+            if (response.headers().firstValue(StartupResponse.HEADER).isPresent()) {
+                throw new ConnectException("client: etcd member " + endpoint + ": " + StartupResponse.REASON);
+            }
             var index = response.headers().firstValue("X-Etcd-Index").orElse("0");
             return new V2Response(response.statusCode(), index, response.body());
         } catch (TimeoutException _) {

@@ -3,6 +3,7 @@ package dev.cetera.ctl.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -76,6 +77,13 @@ class ConnectionDiagnosisTest {
         assertThat(answering(BAD_REQUEST, Target.TlsMode.UNLESS_HTTP))
                 .contains("no TLS response (use http:// if the endpoint does not serve TLS)");
         assertThat(answering(new byte[0], Target.TlsMode.UNLESS_HTTP))
-                .contains("no TLS response (use http:// if the endpoint does not serve TLS)");
+                .contains("no TLS response (use http:// if the endpoint does not serve TLS), or "
+                        + StartupResponse.REASON);
+    }
+
+    @Test
+    void aStartingMemberIsRecognized() throws Exception {
+        assertThat(answering(StartupResponse.encode(true), Target.TlsMode.FOR_HTTPS))
+                .contains("the member is starting, or waits for a quorum");
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.proxy.tcp;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.net.BindFailure;
@@ -8,7 +9,10 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.tls.ClientTls;
+import dev.cetera.version.StartupResponse;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -16,7 +20,6 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.util.NetUtil;
-import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,14 +27,21 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 
-/// The gateway: forwards each TCP connection to one member, without looking at its bytes. TLS therefore runs between
-/// the client and the member. Thread-safe.
+/// The gateway: forwards each TCP connection to one member that serves. It does not change the bytes, so TLS runs
+/// between the client and the member. Thread-safe.
 public final class TcpProxy implements AutoCloseable {
     private static final Log LOG = Log.of("proxy/tcpproxy");
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
     private static final int PROBE_SECONDS = 30;
 
+    /// A client that sends more before the member's first byte stays with that member.
+    private static final int MAX_REPLAY_BYTES = 8 << 10;
+
+    /// The TLS record type of a handshake.
+    private static final byte HANDSHAKE = 22;
+
     private final EndpointSelector selector;
+    private final int endpointCount;
     private final Duration retryDelay;
     private final Dialer dialer;
     private final ChannelGroup clients = Connections.newGroup();
@@ -48,6 +58,7 @@ public final class TcpProxy implements AutoCloseable {
     public TcpProxy(EventLoops eventLoops, InetSocketAddress address, List<Endpoint> endpoints, Duration retryDelay)
             throws BindFailure {
         this.retryDelay = retryDelay;
+        endpointCount = endpoints.size();
         selector = new EndpointSelector(endpoints, retryDelay, System::nanoTime, new Random());
         dialer = Dialer.withSystemResolver(eventLoops, ClientTls.withoutFiles(), DIAL_TIMEOUT);
         var bootstrap = new ServerBootstrap()
@@ -84,15 +95,19 @@ public final class TcpProxy implements AutoCloseable {
         clients.close().awaitUninterruptibly();
     }
 
-    /// Dials endpoints for one client until one accepts, then replaces itself with a [Relay]. Confined to the event
+    /// Dials endpoints for one client until one accepts, and adds a [Relay]. It keeps the client's bytes until the
+    /// member responds, to send them to the next endpoint if that member is still starting. Confined to the event
     /// loop.
     private final class Connecting extends ChannelInboundHandlerAdapter {
         private final Channel client;
         private final List<PeerUrl> tried = new ArrayList<>();
 
-        /// Data received before a member is connected: epoll reads a socket closed by its peer even with
-        /// auto-read off. Bounded by the receive buffer.
-        private final List<Object> early = new ArrayList<>();
+        /// What the client has sent. Without a relay, the receive buffer bounds it: epoll reads a socket closed by its
+        /// peer even with auto-read off.
+        private ByteString sent = ByteString.EMPTY;
+
+        private boolean relaying;
+        private boolean replayable = true;
 
         Connecting(Channel client) {
             this.client = client;
@@ -104,8 +119,13 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         @Override
-        public void channelRead(ChannelHandlerContext ctx, Object bytes) {
-            early.add(bytes);
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            var bytes = (ByteBuf) message;
+            replayable &= !relaying || sent.size() + bytes.readableBytes() <= MAX_REPLAY_BYTES;
+            if (replayable) {
+                sent = sent.concat(ByteString.copyFrom(bytes.nioBuffer()));
+            }
+            ctx.fireChannelRead(bytes); // released at the end of the pipeline if there is no relay
         }
 
         @Override
@@ -116,14 +136,14 @@ public final class TcpProxy implements AutoCloseable {
         private void dialNext() {
             var url = selector.next(tried);
             if (url == null || client.eventLoop().isShuttingDown()) {
-                early.forEach(ReferenceCountUtil::release);
-                early.clear();
                 var _ = client.close();
                 return;
             }
             tried.add(url);
             var dial = dialer.dial(
-                    client.eventLoop(), url, member -> member.pipeline().addLast(new Relay(client)));
+                    client.eventLoop(),
+                    url,
+                    member -> member.pipeline().addLast(new FirstResponse(), new Relay(client)));
             var _ = dial.addListener(_ -> {
                 if (dial.isSuccess()) {
                     if (selector.activate(url)) {
@@ -141,16 +161,52 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         private void relayTo(Channel member) {
-            for (var bytes : early) {
-                var _ = member.write(bytes);
-            }
-            early.clear();
-            member.flush();
+            var _ = member.writeAndFlush(Unpooled.wrappedBuffer(sent.asReadOnlyByteBuffer()));
             if (client.isActive()) {
-                client.pipeline().replace(this, null, new Relay(member));
+                relaying = true;
+                client.pipeline().addLast(new Relay(member));
                 client.config().setAutoRead(true);
             } else {
                 Relay.closeAfterWrites(member);
+            }
+        }
+
+        /// Moves the client to the next endpoint. Returns false if that is not possible.
+        private boolean failOver(Channel member) {
+            if (!relaying || !replayable || !client.isActive() || tried.size() >= endpointCount) {
+                return false;
+            }
+            relaying = false;
+            client.config().setAutoRead(false);
+            client.pipeline().remove(Relay.class);
+            member.pipeline().remove(Relay.class);
+            var _ = member.close();
+            dialNext();
+            return true;
+        }
+
+        /// Recognizes a starting member, which has processed nothing: it sends the [StartupResponse], or closes the
+        /// connection instead of responding to a TLS handshake.
+        private final class FirstResponse extends ChannelInboundHandlerAdapter {
+            @Override
+            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                var bytes = (ByteBuf) message;
+                if (StartupResponse.begins(bytes.nioBuffer()) && failOver(ctx.channel())) {
+                    bytes.release();
+                } else {
+                    if (client.pipeline().context(Connecting.this) != null) {
+                        client.pipeline().remove(Connecting.this);
+                    }
+                    ctx.fireChannelRead(bytes);
+                }
+                ctx.pipeline().remove(this);
+            }
+
+            @Override
+            public void channelInactive(ChannelHandlerContext ctx) {
+                if (sent.isEmpty() || sent.byteAt(0) != HANDSHAKE || !failOver(ctx.channel())) {
+                    ctx.fireChannelInactive();
+                }
             }
         }
     }

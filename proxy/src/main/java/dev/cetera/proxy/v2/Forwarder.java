@@ -2,6 +2,7 @@ package dev.cetera.proxy.v2;
 
 import dev.cetera.golang.GoJson;
 import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.version.StartupResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// response as it arrives. It stops reading from the member while the client is not reading, and closes the member
 /// connection when the client disconnects, which cancels a watch.
 ///
-/// A request is retried on the next member only if it is a read or was definitely not sent, so no write is applied
+/// A request is retried on the next member only if it is a read or definitely had no effect, so no write is applied
 /// twice. Confined to the event loop, which both connections share.
 final class Forwarder {
     private static final List<String> HOP_BY_HOP = List.of(
@@ -251,6 +252,10 @@ final class Forwarder {
                 if (head.status().code() == LOOP_DETECTED.code()) {
                     disconnect();
                     proxy.director().failed(url, "it leads back to this proxy");
+                    tryNext(current);
+                } else if (head.headers().contains(StartupResponse.HEADER)) {
+                    disconnect();
+                    proxy.director().failed(url, StartupResponse.REASON);
                     tryNext(current);
                 } else if (!interim) {
                     relayHead(current, head);

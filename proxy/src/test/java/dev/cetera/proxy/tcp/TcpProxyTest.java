@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,6 +16,8 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TcpProxyTest {
     /// No outgoing connection takes a port of this address between two uses.
@@ -101,6 +104,42 @@ class TcpProxyTest {
                 accepted.getOutputStream().write(5);
                 assertThat(client.getInputStream().read()).isEqualTo(5);
             }
+        }
+    }
+
+    /// 71 begins a GET request, and 22 a TLS handshake.
+    @ParameterizedTest
+    @ValueSource(bytes = {71, 22})
+    void aConnectionToAStartingMemberMovesToTheNextEndpoint(byte first) throws Exception {
+        try (var starting = listen();
+                var member = listen();
+                var gateway = gateway(starting.getLocalPort(), member.getLocalPort());
+                var client = connect(gateway)) {
+            client.getOutputStream().write(new byte[] {first, 1});
+            try (var accepted = starting.accept()) {
+                assertThat(accepted.getInputStream().readNBytes(2)).containsExactly(first, 1);
+                accepted.getOutputStream().write(first == 22 ? new byte[0] : StartupResponse.encode(true));
+            }
+            try (var accepted = member.accept()) {
+                client.getOutputStream().write(2);
+                assertThat(accepted.getInputStream().readNBytes(3)).containsExactly(first, 1, 2);
+                accepted.getOutputStream().write(5);
+            }
+            assertThat(client.getInputStream().readAllBytes()).containsExactly(5);
+        }
+    }
+
+    @Test
+    void aRequestThatMayHaveTakenEffectIsNotSentAgain() throws Exception {
+        try (var failing = listen();
+                var other = listen();
+                var gateway = gateway(failing.getLocalPort(), other.getLocalPort());
+                var client = connect(gateway)) {
+            client.getOutputStream().write('P');
+            try (var accepted = failing.accept()) {
+                assertThat(accepted.getInputStream().read()).isEqualTo('P');
+            }
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
         }
     }
 }
