@@ -199,6 +199,10 @@ public enum Feature {
     /// The gateway has the errors and the lenient parsing of grpc-gateway v2.
     GATEWAY_V2_RUNTIME(since("3.6.0")),
 
+    /// A path that is not clean is redirected with 307 instead of 301, as by Go 1.26, so clients repeat a POST.
+    TEMPORARY_REDIRECT(since("3.5.0")),
+    /// The server log warns that `--max-snapshots` and `--v2-deprecation` are deprecated.
+    DEPRECATED_FLAG_WARNINGS(since("3.6.0")),
     /// `/health` has the field `reason`, and its read uses the normal request timeout.
     HEALTH_REASON(since("3.4.0")),
 

@@ -76,6 +76,7 @@ public final class HttpPipeline {
     public static List<ChannelHandler> handlers(
             Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
+        handlers.add(new BareLineFeedDecoder());
         handlers.add(new HttpServerCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK));
         handlers.add(new GracefulCloseHandler());
         handlers.addAll(behindTheCodec(pages, front, deadlineMillis));

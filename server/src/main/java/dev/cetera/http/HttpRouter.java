@@ -1,9 +1,12 @@
 package dev.cetera.http;
 
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Routes the plain HTTP requests of one listener to handlers by path. Immutable.
@@ -21,7 +24,16 @@ public final class HttpRouter {
     /// its own.
     private final Map<String, Handler> pages;
 
+    private final Supplier<Version> release;
+
+    /// Creates a router for a program that presents no release.
     public HttpRouter(Map<String, Handler> pages) {
+        this(() -> Releases.NEWEST, pages);
+    }
+
+    /// Creates a router whose redirects follow the presented release.
+    public HttpRouter(Supplier<Version> release, Map<String, Handler> pages) {
+        this.release = release;
         this.pages = Map.copyOf(pages);
     }
 
@@ -29,7 +41,7 @@ public final class HttpRouter {
     public HttpRouter with(Map<String, Handler> more) {
         var all = new HashMap<>(pages);
         all.putAll(more);
-        return new HttpRouter(all);
+        return new HttpRouter(release, all);
     }
 
     public void serve(Request request, Consumer<Response> reply) {
@@ -48,22 +60,9 @@ public final class HttpRouter {
         }
     }
 
-    /// Returns a redirect to the cleaned path, with the same body as Go's server.
-    private static Response redirect(Request request) {
-        var query = request.query();
-        var to = request.path().substring(1) + (query.isEmpty() ? "" : "?" + query);
-        var link = to.replace("&", "&amp;")
-                .replace("<", "&lt;")
-                .replace(">", "&gt;")
-                .replace("\"", "&#34;")
-                .replace("'", "&#39;");
-        return Response.of(
-                        301,
-                        request.method().equals("GET") || request.method().equals("HEAD")
-                                ? "text/html; charset=utf-8"
-                                : "",
-                        request.method().equals("GET") ? "<a href=\"" + link + "\">Moved Permanently</a>.\n\n" : "")
-                .with("Location", to);
+    private Response redirect(Request request) {
+        var query = request.query().isEmpty() ? "" : "?" + request.query();
+        return Response.redirect(release.get(), request.method(), request.path().substring(1) + query);
     }
 
     private @Nullable Handler longestPrefixMatch(String path) {

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 /// Normalizes requests for the handlers that follow: the target becomes a path without scheme, host or unnecessary
 /// percent-encoding, and there is a single host.
 ///
-/// Go's server redirects `//x` and `/./x` to `/x`. Every such path is passed on as `//x`, which no other handler
-/// matches, so [HttpRouter] sends the redirect. Immutable.
+/// Go's server redirects `//x` and `/./x` to `/x`. Every such path is passed on as `//x`, which no route
+/// matches, so the gateway or [HttpRouter] sends the redirect. Immutable.
 final class PathNormalizer extends ChannelInboundHandlerAdapter {
     /// Matches the scheme and host of an absolute-form request target, as sent to proxies.
     private static final Pattern ABSOLUTE_FORM = Pattern.compile("https?://([^/?]*)/?");

@@ -10,6 +10,11 @@ import java.util.List;
 /// @param path the path, without the query
 /// @param query the query, without the question mark; may be empty
 public record Request(String method, String path, String query, HttpHeaders headers, ByteString body) {
+    /// Returns whether the method is GET or HEAD.
+    public boolean isRead() {
+        return method.equals("GET") || method.equals("HEAD");
+    }
+
     /// Returns all values of a query parameter, or none if the query is malformed.
     public List<String> parameters(String name) {
         try {

@@ -1,6 +1,8 @@
 package dev.cetera.http;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -35,6 +37,20 @@ public record Response(int status, String contentType, ByteString body, Map<Stri
 
     public static Response notAllowed(String allowed) {
         return error(405, "Method Not Allowed").with("Allow", allowed);
+    }
+
+    /// Returns a redirect with the status and body of the Go server in an etcd release.
+    public static Response redirect(Version release, String method, String location) {
+        boolean temporary = Feature.TEMPORARY_REDIRECT.in(release);
+        var link = location.replace("&", "&amp;")
+                .replace("<", "&lt;")
+                .replace(">", "&gt;")
+                .replace("\"", "&#34;")
+                .replace("'", "&#39;");
+        var body = "<a href=\"" + link + "\">" + (temporary ? "Temporary Redirect" : "Moved Permanently") + "</a>.\n\n";
+        boolean isGet = method.equals("GET");
+        var type = isGet || method.equals("HEAD") ? "text/html; charset=utf-8" : "";
+        return of(temporary ? 307 : 301, type, isGet ? body : "").with("Location", location);
     }
 
     public Response with(String name, String value) {

@@ -321,6 +321,38 @@ final class ClientPortTest {
         assertThat(page("//%5Cother.example")).contains("\r\nLocation: /%5Cother.example\r\n");
     }
 
+    @Test
+    void aHealthCheckMayEndItsLinesWithLineFeeds() throws Exception {
+        for (var request : List.of(
+                "GET /health HTTP/1.0\n\n", "GET /health HTTP/1.0\r\n\n", "HEAD /livez HTTP/1.1\nHost: x\n\n")) {
+            assertThat(raw(ascii(request))).as(request).startsWith("HTTP/1.1 200 ");
+        }
+        assertThat(raw(ascii("GE"), ascii("T /health HTTP/1.0\n"), ascii("\n"))).endsWith("{\"health\":\"true\"}");
+    }
+
+    @Test
+    void bareLineFeedsAreRejectedWithABodyAndEndTheConnection() throws Exception {
+        var second = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";
+        assertThat(raw(ascii("GET /health HTTP/1.1\nHost: x\nConnection: keep-alive\n\n" + second)))
+                .endsWith("{\"health\":\"true\"}");
+        for (var request : List.of(
+                "GET /health HTTP/1.1\nHost: x\nContent-Length: 1\n\na",
+                "GET /health HTTP/1.1\nHost: x\ntransfer-encoding: chunked\n\n0\r\n\r\n",
+                "PUT /config/local/log HTTP/1.1\nHost: x\n\n")) {
+            assertThat(raw(ascii(request))).as(request).startsWith("HTTP/1.1 400 ");
+        }
+    }
+
+    @Test
+    void headGetsTheStatusOfAHealthEndpointWithoutItsBody() throws Exception {
+        for (var path : List.of("/health", "/livez", "/readyz", "/readyz/data_corruption", "/version")) {
+            assertThat(raw(ascii("HEAD " + path + " HTTP/1.0\r\n\r\n")))
+                    .as(path)
+                    .startsWith("HTTP/1.1 200 ")
+                    .endsWith("\r\n\r\n");
+        }
+    }
+
     /// Of two hosts one could be judged, and the other one be meant.
     @Test
     void aRequestNamesOneHost() throws Exception {

@@ -21,8 +21,10 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.HttpURLConnection;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -207,6 +209,9 @@ class ClientApiByReleaseInteropTest {
         for (var row : TABLE.lines().toList()) {
             lines.add(row + " -> " + send(member, row.split(" ", 4), tokens));
         }
+        for (var request : List.of("POST //v3/kv/put?a=b", "GET /v3//kv/range", "GET //version", "GET /v3")) {
+            lines.add(request + " -> " + redirect(member, request));
+        }
         var metrics = member.get("/metrics")
                 .body()
                 .lines()
@@ -219,6 +224,19 @@ class ClientApiByReleaseInteropTest {
             callGrpc(connection, release, lines);
         }
         return lines;
+    }
+
+    /// Returns the status, target and body of the response to a request without a body.
+    private static List<String> redirect(Member member, String request) throws IOException {
+        var endpoint = URI.create(member.endpoint());
+        try (var socket = new Socket(endpoint.getHost(), endpoint.getPort())) {
+            var head = request + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+            socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> line.matches("(HTTP/|Location:|<a ).*"))
+                    .toList();
+        }
     }
 
     private static void callGrpc(RawConnection connection, String release, List<String> lines) throws Exception {

@@ -1,5 +1,6 @@
 package dev.cetera.http.json;
 
+import dev.cetera.http.Response;
 import dev.cetera.version.Version;
 import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
@@ -13,6 +14,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +81,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         var dialect = Dialect.of(release.get());
         var route = dialect == null ? Routes.at(path) : Routes.at(path, dialect);
         if (moved != null) {
-            moved(newSink, moved, request.method().name().equals("GET"));
+            redirect(newSink, request, path.startsWith("//") ? request.uri().substring(1) : moved);
         } else if (route == null) {
             noRoute(newSink, dialect, 404, Status.NOT_FOUND, "Not Found");
         } else if (WebSocketHandler.isUpgradeRequest(request)) {
@@ -137,15 +139,13 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         return query < 0 ? request.uri() : request.uri().substring(0, query);
     }
 
-    private static void moved(HttpResponseSink responseSink, String to, boolean withBody) {
-        if (withBody) {
-            responseSink.all(
-                    301,
-                    Map.of("Content-Type", "text/html; charset=utf-8", "Location", to),
-                    "<a href=\"" + to + "\">Moved Permanently</a>.\n\n");
-        } else {
-            responseSink.all(301, Map.of("Location", to), "");
+    private void redirect(HttpResponseSink sink, HttpRequest request, String location) {
+        var response = Response.redirect(release.get(), request.method().name(), location);
+        var headers = new TreeMap<>(response.headers());
+        if (!response.contentType().isEmpty()) {
+            headers.put("Content-Type", response.contentType());
         }
+        sink.all(response.status(), headers, response.body().toStringUtf8());
     }
 
     /// Passes body content to the call, or discards it if the call no longer needs it. Discarding is limited in

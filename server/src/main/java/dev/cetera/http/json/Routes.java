@@ -29,8 +29,12 @@ final class Routes {
         return path.startsWith(BETA) || path.startsWith(ALPHA) || path.startsWith(V3);
     }
 
-    /// Returns the redirect target for a gateway prefix without its trailing slash, or null for any other path.
+    /// Returns the redirect target for a gateway prefix without its trailing slash, or for a gateway path that is
+    /// marked as not clean by a double slash. Returns null for any other path.
     static @Nullable String moved(String path) {
+        if (path.startsWith("//") && covers(path.substring(1))) {
+            return path.substring(1); // the router would reject a large body instead
+        }
         return path.equals("/v3beta") || path.equals("/v3") ? path + "/" : null;
     }
 

@@ -34,7 +34,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        if (!request.method().equals("GET")) {
+        if (!request.isRead()) {
             reply.accept(Response.notAllowed("GET"));
             return;
         }

@@ -15,7 +15,7 @@ public final class OpsRoutes {
 
     /// Returns the routes of `--listen-metrics-urls`.
     public static HttpRouter metrics(Node node, Metrics metrics) {
-        return new HttpRouter(ProbeEndpoint.routes(node, metrics))
+        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics))
                 .with(Map.of("/health", new HealthEndpoint(node, metrics), "/metrics", prometheus(metrics.registry())));
     }
 

@@ -69,7 +69,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        if (!request.method().equals("GET")) {
+        if (!request.isRead()) {
             reply.accept(Response.notAllowed("GET"));
             return;
         }

@@ -64,7 +64,7 @@ public final class VersionEndpoint implements HttpRouter.Handler {
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        reply.accept(request.method().equals("GET") ? Response.json(body()) : Response.notAllowed("GET"));
+        reply.accept(request.isRead() ? Response.json(body()) : Response.notAllowed("GET"));
     }
 
     private String body() {

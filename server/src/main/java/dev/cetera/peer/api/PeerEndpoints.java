@@ -54,23 +54,25 @@ public final class PeerEndpoints {
     /// Returns the routes for a member that may use TLS. See [VersionEndpoint#forPeers].
     public static HttpRouter router(Node node, Supplier<String> certificateRejection) {
         var endpoints = new PeerEndpoints(node);
-        return new HttpRouter(Map.of(
-                "/version",
-                VersionEndpoint.forPeers(node, certificateRejection),
-                "/members",
-                endpoints::members,
-                "/members/hashkv",
-                endpoints::hashKv,
-                "/members/progress",
-                endpoints::progress,
-                PROMOTE,
-                endpoints::promote,
-                "/downgrade/enabled",
-                endpoints::downgradeEnabled,
-                "/leases",
-                endpoints::renew,
-                "/leases/internal",
-                endpoints::timeToLive));
+        return new HttpRouter(
+                node::release,
+                Map.of(
+                        "/version",
+                        VersionEndpoint.forPeers(node, certificateRejection),
+                        "/members",
+                        endpoints::members,
+                        "/members/hashkv",
+                        endpoints::hashKv,
+                        "/members/progress",
+                        endpoints::progress,
+                        PROMOTE,
+                        endpoints::promote,
+                        "/downgrade/enabled",
+                        endpoints::downgradeEnabled,
+                        "/leases",
+                        endpoints::renew,
+                        "/leases/internal",
+                        endpoints::timeToLive));
     }
 
     private String clusterId() {
