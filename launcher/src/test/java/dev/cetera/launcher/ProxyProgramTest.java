@@ -24,6 +24,8 @@ import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,6 +130,16 @@ class ProxyProgramTest {
                     .isInstanceOf(RuntimeException.class);
             assertThatThrownBy(() -> put(proxy.address(), null)).isInstanceOf(RuntimeException.class);
             assertThat(put(proxy.address(), identity.side(authority.file()))).isEqualTo(before + 1);
+        }
+    }
+
+    @Test
+    void theGrpcProxyScrapesAMemberThatRequiresItsCertificate() throws Exception {
+        try (var proxy = ProxyProgram.grpcProxy(grpcProxy(endpoints()), eventLoops, _ -> {});
+                var metrics = URI.create("http://127.0.0.1:" + proxy.address().getPort() + "/metrics")
+                        .toURL()
+                        .openStream()) {
+            assertThat(metrics).asString(StandardCharsets.UTF_8).contains("\netcd_server_has_leader 1");
         }
     }
 

@@ -97,7 +97,9 @@ public final class GrpcProxy implements AutoCloseable {
             var services = new ProxyServices(members.upstream, options, registration, metrics, fatal);
             shutdown.push(services::close);
 
-            var routes = routes(members, metrics);
+            var memberMetrics = new MemberMetricsEndpoint(eventLoops, flags, members::firstUrl);
+            shutdown.push(memberMetrics::close);
+            var routes = routes(members, memberMetrics, metrics);
             var listener = bind(eventLoops, listen, security, flags, metrics);
             shutdown.push(listener::close);
             for (var url : flags.get(ProxySetting.METRICS_ADDR)) {
@@ -114,6 +116,7 @@ public final class GrpcProxy implements AutoCloseable {
             throw failed;
         }
         LOG.info("listening for grpc-proxy client requests on " + NetUtil.toSocketAddressString(address));
+        LOG.info("started gRPC proxy");
     }
 
     private static int maxSendBytes(Settings flags) {
@@ -151,13 +154,14 @@ public final class GrpcProxy implements AutoCloseable {
                         ServerTls.open(side, policy, ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
     }
 
-    private static HttpRouter routes(MemberConnections members, GrpcProxyMetrics metrics) {
+    private static HttpRouter routes(
+            MemberConnections members, MemberMetricsEndpoint memberMetrics, GrpcProxyMetrics metrics) {
         HttpRouter.Handler health = (_, reply) -> {
             var _ = members.health().thenAccept(reply);
         };
         var prometheus = OpsRoutes.prometheus(metrics.registry);
         return new HttpRouter(Map.of(
-                "/health", health, "/proxy/health", health, "/metrics", prometheus, "/proxy/metrics", prometheus));
+                "/health", health, "/proxy/health", health, "/metrics", memberMetrics, "/proxy/metrics", prometheus));
     }
 
     private static MuxListener bind(

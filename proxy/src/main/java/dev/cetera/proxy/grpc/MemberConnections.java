@@ -152,6 +152,15 @@ final class MemberConnections implements AutoCloseable {
         }
     }
 
+    /// Returns the first endpoint as a URL for HTTP requests.
+    String firstUrl() {
+        var address = EndpointAddress.parse(client.endpoints().getFirst());
+        boolean secure = address.secure() || (encrypted && !address.cleartext());
+        return address.isSocketFile()
+                ? (secure ? "unixs://" : "unix://") + address.host()
+                : (secure ? "https://" : "http://") + address.authority();
+    }
+
     /// Returns the response of `/health`: whether a linearizable read succeeds within a second.
     CompletableFuture<Response> health() {
         return upstream.call(KVGrpc.getRangeMethod(), HEALTH_READ, HEALTH).handle((_, failure) -> {

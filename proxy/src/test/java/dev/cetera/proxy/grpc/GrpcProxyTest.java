@@ -35,6 +35,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -386,6 +387,20 @@ class GrpcProxyTest {
             await("health", DEADLINE, () -> health(checked) == 200);
             link.cut();
             await("no health", DEADLINE, () -> health(checked) == 503);
+        }
+    }
+
+    @Test
+    void metricsAreTheMembersAndFailWhileItIsDown() throws Exception {
+        assertThat(RunningProxy.metric(proxy.address(), "etcd_server_has_leader"))
+                .isEqualTo(1);
+        try (var refusing = new Socket()) {
+            refusing.bind(RunningProxy.ANY_PORT);
+            try (var alone = new RunningProxy((InetSocketAddress) refusing.getLocalSocketAddress())) {
+                assertThatThrownBy(() -> RunningProxy.metric(alone.address(), "etcd_server_has_leader"))
+                        .hasMessageContaining("response code: 500");
+                assertThat(alone.metric("etcd_grpc_proxy_cache_hits_total")).isZero();
+            }
         }
     }
 }

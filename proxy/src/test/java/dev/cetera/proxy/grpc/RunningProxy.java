@@ -64,11 +64,15 @@ final class RunningProxy implements AutoCloseable {
     }
 
     double metric(String name) throws IOException {
-        return metric(address(), name);
+        return metric(address(), "/proxy/metrics", name);
     }
 
     static double metric(InetSocketAddress server, String name) throws IOException {
-        try (var page = URI.create("http://127.0.0.1:" + server.getPort() + "/metrics")
+        return metric(server, "/metrics", name);
+    }
+
+    private static double metric(InetSocketAddress server, String path, String name) throws IOException {
+        try (var page = URI.create("http://127.0.0.1:" + server.getPort() + path)
                 .toURL()
                 .openStream()) {
             return new String(page.readAllBytes(), StandardCharsets.UTF_8)

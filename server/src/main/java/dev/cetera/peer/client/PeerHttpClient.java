@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -23,7 +24,8 @@ import java.util.function.Consumer;
 /// Sends HTTP/1.1 requests to peers over pooled connections. One deadline per request covers everything from the
 /// name lookup to the last byte of the response. The client never offers another protocol.
 ///
-/// Confined to its event loop, except [#ask] and [#close], which are thread-safe. No method blocks, and futures and
+/// Confined to its event loop, except [#ask], [#get] and [#close], which are thread-safe. No method blocks, and futures
+/// and
 /// callbacks complete on the event loop.
 public final class PeerHttpClient implements AutoCloseable {
     private static final String STOPPING = "the member is stopping";
@@ -141,6 +143,13 @@ public final class PeerHttpClient implements AutoCloseable {
     /// Sets the member ID that [#ask] sends in `X-Server-From`. Thread-safe.
     void identifyAs(long sender) {
         memberId = sender;
+    }
+
+    /// Sends a GET request as [#ask] does.
+    ///
+    /// @param url the server, without a path
+    public CompletableFuture<Response> get(String url, String path, int maxResponse, Duration timeout) {
+        return ask(new Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, maxResponse, timeout.toNanos()));
     }
 
     /// Sends a call, and retries it once if a reused connection closes before the response begins. The future fails

@@ -53,7 +53,7 @@ class ProxiesInteropTest {
     private Proxy grpcProxy(Member member, String flag) throws IOException {
         return start(
                 "grpc-proxy",
-                "listening for grpc-proxy client requests",
+                "started gRPC proxy",
                 "--endpoints=" + member.endpoint(),
                 "--advertise-client-url=",
                 flag);
