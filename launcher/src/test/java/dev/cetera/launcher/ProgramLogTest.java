@@ -77,8 +77,31 @@ final class ProgramLogTest {
                         .get("cluster-version")
                         .getAsString())
                 .isEqualTo("3.6");
+        assertThat(log).doesNotContain("is deprecated");
         assertThat(line(logOfStart(), READY).get("level").getAsString()).isEqualTo("info");
         assertThat(logOfStart("--logger=capnslog")).contains(" I | embed: " + READY);
+    }
+
+    @Test
+    void theSettingsInEffectAndDeprecatedFlagsAreLoggedWithEtcdsMessages() throws IOException {
+        var log = logOfStart(
+                "--initial-cluster-release=3.7",
+                "--snapshot-catchup-entries=1000",
+                "--max-snapshots=10",
+                "--v2-deprecation=not-yet");
+        assertThat(line(log, "starting an etcd server").toString())
+                .contains(
+                        "\"snapshot-catchup-entries\":1000,",
+                        "\"snapshot-count\":10000,",
+                        "\"listen-client-urls\":[\"http://127.0.0.1:0\"]",
+                        "\"pre-vote\":true",
+                        "\"member-initialized\":false",
+                        "\"v2-deprecation\":\"write-only\"");
+        assertThat(log)
+                .contains(
+                        "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8",
+                        "--v2-deprecation is deprecated and scheduled for removal in v3.8",
+                        "for flag -v2-deprecation: invalid value");
     }
 
     private static int freePort() throws IOException {

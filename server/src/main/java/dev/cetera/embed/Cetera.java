@@ -218,9 +218,11 @@ public final class Cetera implements AutoCloseable {
             listen(client);
         }
         logConfig();
+        boolean initialized = !isNew(config);
         var access = new NodeFactory.PeerAccess(peerTransport, httpPeerClient, release, () -> listen(client));
         var running = factory.start(config, metrics, access, fatal);
         member = running;
+        SettingsLogger.log(config, release.get(), initialized); // only now is the release certain
         running.join(eventLoops.heapPool());
         var node = running.node();
         httpPeerClient.identifyAs(node.memberId());

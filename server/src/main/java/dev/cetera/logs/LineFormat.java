@@ -7,6 +7,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.function.Function;
 import java.util.logging.Formatter;
 import java.util.logging.LogRecord;
+import java.util.stream.Collectors;
 
 /// Formats a record as `2026-11-22 09:30:01.000042 I | etcdserver: message`, in local time. Every line of a multi-line
 /// message or stack trace gets the prefix. Overlong text is truncated.
@@ -19,20 +20,33 @@ final class LineFormat extends Formatter {
     private static final int MAX_CHARS = 64 * 1024;
 
     private final Function<LogRecord, String> linePrefix;
+    private final boolean journal;
 
-    private LineFormat(Function<LogRecord, String> linePrefix) {
+    private LineFormat(boolean journal, Function<LogRecord, String> linePrefix) {
+        this.journal = journal;
         this.linePrefix = linePrefix;
     }
 
     static LineFormat withTimes(ZoneId zone) {
         var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS").withZone(zone);
-        return new LineFormat(record -> time.format(record.getInstant()) + " "
-                + LogLevel.of(record.getLevel().intValue()).letter() + " | ");
+        return new LineFormat(
+                /* journal= */ false,
+                record -> time.format(record.getInstant()) + " "
+                        + LogLevel.of(record.getLevel().intValue()).letter() + " | ");
     }
 
     static LineFormat forJournal() {
         return new LineFormat(
+                /* journal= */ true,
                 record -> "<" + LogLevel.of(record.getLevel().intValue()).priority() + ">");
+    }
+
+    /// Prefixes each line of a structured record with its priority if the journal reads it. The journal removes the
+    /// prefix, so the stored message is still JSON.
+    String withPriority(int priority, String lines) {
+        return journal
+                ? lines.lines().map(line -> "<" + priority + ">" + line + "\n").collect(Collectors.joining())
+                : lines;
     }
 
     @Override

@@ -148,12 +148,13 @@ final class LineWriter extends Handler {
     }
 
     private LogOutput.Line line(LogRecord record, Throwable origin) {
+        int priority = LogLevel.of(record.getLevel().intValue()).priority();
         return new LogOutput.Line(
-                LogLevel.of(record.getLevel().intValue()).priority(),
+                priority,
                 switch (format) {
                     case TEXT -> text.format(record);
-                    case JSON -> structured.json(record, origin);
-                    case CONSOLE -> structured.console(record, origin);
+                    case JSON -> text.withPriority(priority, structured.json(record, origin));
+                    case CONSOLE -> text.withPriority(priority, structured.console(record, origin));
                 });
     }
 }

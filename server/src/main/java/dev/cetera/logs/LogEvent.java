@@ -2,6 +2,8 @@ package dev.cetera.logs;
 
 import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoJson;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /// The message and fields of a line in the structured format, where they differ from its text in etcd 3.3's format.
 /// Immutable.
@@ -28,6 +30,19 @@ public final class LogEvent {
 
     public LogEvent with(String name, long value) {
         return withJson(name, Long.toString(value));
+    }
+
+    public LogEvent with(String name, boolean value) {
+        return withJson(name, Boolean.toString(value));
+    }
+
+    /// Adds an array of the elements' texts.
+    public LogEvent with(String name, List<?> values) {
+        return withJson(
+                name,
+                values.stream()
+                        .map(value -> StructuredFormat.quote(value.toString(), MAX_FIELD_CHARS))
+                        .collect(Collectors.joining(",", "[", "]")));
     }
 
     /// Adds a member or cluster ID, in hexadecimal.

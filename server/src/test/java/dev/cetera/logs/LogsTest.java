@@ -47,6 +47,19 @@ final class LogsTest {
     }
 
     @Test
+    void everyStructuredLineForTheJournalHasItsPriority() {
+        for (var format : List.of(Logs.Format.JSON, Logs.Format.CONSOLE)) {
+            var out = new ByteArrayOutputStream();
+            var logs = Logs.install(List.of(LogOutput.of(out)), Logs.Reader.JOURNAL, format, Duration.ZERO);
+            Log.of("etcdserver").error("first\n<0>second");
+            logs.flush();
+            assertThat(out.toString(StandardCharsets.UTF_8).lines())
+                    .isNotEmpty()
+                    .allMatch(line -> line.startsWith(format == Logs.Format.JSON ? "<3>{" : "<3>"));
+        }
+    }
+
+    @Test
     void anyTextStaysInsideOneJsonLine() {
         var text = "a\"}\n{\\\u0001<é";
         var line = written(Logs.Format.JSON, () -> Log.of("etcdserver").error(text));

@@ -26,6 +26,12 @@ public record StorageVersionMigration(Backend backend, Version target) {
     /// @throws IllegalArgumentException with etcdutl's message, for another form or a version below 3.5
     public static Version parseTarget(String text) {
         var target = text.matches("\\d+\\.\\d+") ? Version.parse(text + ".0") : null;
+        if (target == null && text.matches("[^.]*\\.[^.]*")) {
+            var part = text.substring(text.matches("\\d+\\..*") ? text.indexOf('.') + 1 : 0)
+                    .split("\\.", -1)[0];
+            throw new IllegalArgumentException("failed to parse target version: strconv.ParseInt: parsing "
+                    + GoStrconv.quote(part) + ": invalid syntax");
+        }
         if (target == null) {
             throw new IllegalArgumentException(
                     "wrong target version format, expected \"X.Y\", got " + GoStrconv.quote(text));

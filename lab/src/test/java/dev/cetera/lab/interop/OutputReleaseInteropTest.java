@@ -248,7 +248,7 @@ class OutputReleaseInteropTest {
         softly.assertThat(file).hasBinaryContent(saved);
 
         var migrate = "migrate --data-dir=" + member.dataDir() + " --target-version=";
-        for (var refused : List.of("3.4", "3.6.0", "3.8")) {
+        for (var refused : List.of("3.4", "3.6.0", "3.8", "3.a")) {
             compare(offline, tool("etcdutl"), "3.7", Line.of(migrate + refused));
         }
         for (var step : List.of("3.6=3.6.0", "3.5=", "3.7=3.7.0", "3.8 --force=3.8.0")) {

@@ -3,6 +3,7 @@ package dev.cetera.node.apply;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.schema.Replacement;
@@ -38,8 +39,12 @@ public final class SnapshotInstaller {
     /// @return a compaction to resume, or null
     @Nullable
     Compaction install(Snapshot snapshot, long before) throws IOException {
-        LOG.info("applying snapshot at index " + before + "...");
         long index = snapshot.meta().index();
+        LOG.info(
+                "applying snapshot at index " + before + "...",
+                LogEvent.of("applying snapshot")
+                        .with("current-snapshot-index", before)
+                        .with("incoming-leader-snapshot-index", index));
         LOG.info("raft applied incoming snapshot at index " + index);
         var received = snapshots.database(index);
         if (!disk.exists(received)) {
@@ -49,6 +54,7 @@ public final class SnapshotInstaller {
         LOG.info("restoring mvcc store...");
         Compaction unfinished;
         try (var database = Replacement.open(disk, received, machine.backend().shrinking())) {
+            LOG.info("applySnapshot: opened snapshot backend");
             unfinished = machine.install(database, snapshot);
         }
         LOG.info("finished restoring mvcc store");
@@ -71,6 +77,8 @@ public final class SnapshotInstaller {
     static void finished(long index) {
         logStep("removing old peers from network");
         logStep("adding peers from new cluster configuration into network");
-        LOG.info("finished applying incoming snapshot at index " + index);
+        LOG.info(
+                "finished applying incoming snapshot at index " + index,
+                LogEvent.of("applied snapshot").with("incoming-leader-snapshot-index", index));
     }
 }

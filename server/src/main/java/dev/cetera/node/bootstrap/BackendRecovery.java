@@ -3,6 +3,7 @@ package dev.cetera.node.bootstrap;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.node.StartException;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.schema.Backend;
@@ -64,7 +65,11 @@ final class BackendRecovery {
     /// @param state what is wrong with the current backend, for the error message
     private Backend installReceived(long index, String state) throws IOException {
         var received = snapshots.database(index);
+        LOG.info(
+                "Recovering from snapshot backend, because " + backendFile + " " + state,
+                LogEvent.of("Recovering from snapshot backend").with("snapshot-index", index));
         if (!disk.exists(received)) {
+            LOG.error("failed to find database snapshot file (snap: snapshot file doesn't exist)");
             throw StartException.damaged(
                     NO_BACKEND + " (" + backendFile + " " + state + ", and the snapshot is of index " + index + ")");
         }

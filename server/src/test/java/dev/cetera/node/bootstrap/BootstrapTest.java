@@ -341,11 +341,17 @@ class BootstrapTest {
         disk.delete(SteppedEngine.DB);
         var before = files(disk);
         for (int i = 0; i < 2; i++) {
-            assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
-                    .isInstanceOf(StartException.class)
-                    .hasMessage("recovering backend from snapshot error: database snapshot file path error:"
-                            + " snap: snapshot file doesn't exist (/data/member/snap/db is missing, and the snapshot"
-                            + " is of index 44)");
+            try (var log = new LogLines("etcdserver")) {
+                assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+                        .isInstanceOf(StartException.class)
+                        .hasMessage("recovering backend from snapshot error: database snapshot file path error:"
+                                + " snap: snapshot file doesn't exist (/data/member/snap/db is missing, and the snapshot"
+                                + " is of index 44)");
+                assertThat(String.join("\n", log.lines))
+                        .containsSubsequence(
+                                "Recovering from snapshot backend",
+                                "failed to find database snapshot file (snap: snapshot file doesn't exist)");
+            }
         }
         assertThat(files(disk)).isEqualTo(before);
     }

@@ -85,7 +85,7 @@ public final class MigrateCommand {
             try (var backend = DefragCommand.openWhenUnlocked(session, database, hint)) {
                 var migration = new StorageVersionMigration(backend, target);
                 if (migration.current().equals(target)) {
-                    session.log("storage version up-to-date");
+                    session.log("storage version up-to-date" + versionField(target));
                     return;
                 }
                 var obstacle = migration.obstacle(V2StoreCheckCommand.readLog(flags));
@@ -97,6 +97,9 @@ public final class MigrateCommand {
                 }
                 migration.apply();
                 session.log("updated storage version to " + target.shortText());
+                if (obstacle.isPresent()) {
+                    session.log("forcefully set storage version" + versionField(target));
+                }
             }
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
@@ -143,5 +146,10 @@ public final class MigrateCommand {
             session.say("failed to transform keys");
             throw e;
         }
+    }
+
+    /// Formats a version as a field of etcdutl's log.
+    private static String versionField(Version version) {
+        return "\t{\"storage-version\": \"" + version.shortText() + "\"}";
     }
 }
