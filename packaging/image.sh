@@ -75,7 +75,8 @@ write_base_layer() {
   printf '%s\n' root:x:0: nonroot:x:65532: >"$base/etc/group"
   printf '%s\n' 'passwd: files' 'group: files' 'hosts: files dns' >"$base/etc/nsswitch.conf"
   normalize "$base"
-  chmod 1777 "$base/tmp" "$base/var/tmp"
+  # A new named volume takes the mode of its mount point, and any --user must be able to write there.
+  chmod 1777 "$base"/{tmp,var/tmp,var/etcd,var/lib/etcd}
   reproducible_tar -C "$base" --file="$work/base.tar" .
 }
 

@@ -74,6 +74,7 @@ final class ConfigFile {
     private final Flags flags;
     private final Map<String, FlagSpec> known = new HashMap<>();
     private final List<String> unknownKeys = new ArrayList<>();
+    private boolean unquotedRetention;
 
     private ConfigFile(Flags flags) {
         this.flags = flags;
@@ -147,13 +148,16 @@ final class ConfigFile {
                 .anyMatch(line -> line.matches("(export +)?[A-Z][A-Z0-9_]* *=.*"));
     }
 
-    /// Sets the flags to the values in a file.
+    /// What a file contains that deserves a warning.
     ///
-    /// @return the unknown keys
-    static List<String> read(String text, Flags flags) throws BadFile, BadValue {
+    /// @param unquotedRetention whether `auto-compaction-retention` is a number, which only etcd 3.2 accepts
+    record Warnings(List<String> unknownKeys, boolean unquotedRetention) {}
+
+    /// Sets the flags to the values in a file.
+    static Warnings read(String text, Flags flags) throws BadFile, BadValue {
         var file = new ConfigFile(flags);
         file.read(YamlDocument.parse(text));
-        return List.copyOf(file.unknownKeys);
+        return new Warnings(List.copyOf(file.unknownKeys), file.unquotedRetention);
     }
 
     private void read(Value document) throws BadFile, BadValue {
@@ -179,6 +183,7 @@ final class ConfigFile {
                 unknownKeys.add(entry.getKey());
             } else if (!PROXY.contains(key)) {
                 texts.put(spec.name(), text(spec, OUTER, key, entry.getValue()));
+                unquotedRetention |= key.equals(RETENTION) && entry.getValue() instanceof Value.Numeric;
             }
         }
         for (var entry : new TreeMap<>(all).entrySet()) {

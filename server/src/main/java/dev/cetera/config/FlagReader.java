@@ -172,7 +172,15 @@ final class FlagReader {
                 throw conflict(path + " is a file of environment variables, not YAML: load it into the environment"
                         + " (EnvironmentFile= in a systemd unit) and omit --config-file");
             }
-            for (var unknownKey : ConfigFile.read(text, flags)) {
+            var warnings = ConfigFile.read(text, flags);
+            if (warnings.unquotedRetention()) {
+                notes.add(new Note(
+                        Weight.WARNING,
+                        "etcdmain",
+                        "auto-compaction-retention in " + path + " is a number, which etcd 3.3 and later refuse;"
+                                + " quote it and set auto-compaction-mode, so that a rollback can start"));
+            }
+            for (var unknownKey : warnings.unknownKeys()) {
                 notes.add(new Note(
                         Weight.WARNING,
                         "etcdmain",

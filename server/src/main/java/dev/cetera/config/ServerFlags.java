@@ -84,7 +84,10 @@ final class ServerFlags {
     }
 
     static String shownDefault(FlagSpec flag) {
-        return flag.name().equals(MemberSetting.DATA_DIR.name()) ? "${name}.etcd" : flag.fallback();
+        // Other commands have a flag of that name too.
+        return flag.name().equals(MemberSetting.DATA_DIR.name()) && all().contains(flag)
+                ? "${name}.etcd"
+                : flag.fallback();
     }
 
     static boolean isDeprecated(FlagSpec flag) {

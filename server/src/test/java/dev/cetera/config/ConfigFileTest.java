@@ -154,7 +154,7 @@ final class ConfigFileTest {
         assertThat(flags.text("peer-cert-file")).isEmpty();
         assertThat(flags.text("peer-crl-file")).isEqualTo("r.pem");
         assertThat(flags.text("cipher-suites")).isEqualTo("A,B");
-        assertThat(strange).containsExactly("cert-file", "client-transport-security.crl");
+        assertThat(strange.unknownKeys()).containsExactly("cert-file", "client-transport-security.crl");
     }
 
     @Test
@@ -172,12 +172,22 @@ final class ConfigFileTest {
         assertThat(flags.text("peer-trusted-ca-file")).isEqualTo("peers.pem");
         // Behind another key it counts more, as to etcd.
         assertThat(flags.bool("client-cert-auth")).isTrue();
-        assertThat(strange).containsExactly("x-key", "x-tls");
+        assertThat(strange.unknownKeys()).containsExactly("x-key", "x-tls");
         assertThat(read("<<: 1"))
                 .isInstanceOfSatisfying(
                         Outcome.Contradiction.class,
                         bad -> assertThat(bad.message())
                                 .endsWith("yaml: map merge requires map or sequence of maps as the value"));
+    }
+
+    @Test
+    void anUnquotedRetentionGetsAWarning() throws IOException {
+        var mode = "data-dir: d\nauto-compaction-mode: periodic\n";
+        assertThat(((Outcome.Run) read(mode + "auto-compaction-retention: 24")).notes())
+                .anyMatch(note ->
+                        note.weight() == Note.Weight.WARNING && note.text().contains("quote it"));
+        assertThat(((Outcome.Run) read(mode + "auto-compaction-retention: '24'")).notes())
+                .noneMatch(note -> note.text().contains("quote it"));
     }
 
     @Test

@@ -73,4 +73,12 @@ class ProxyCommandTest {
         var page = Files.readString(Path.of("../docs/proxies.md"));
         assertThat(command.flags()).allSatisfy(flag -> assertThat(page).contains("`--" + flag.name() + "`"));
     }
+
+    @Test
+    void theHelpOfEachCommandShowsItsOwnDataDirectory() {
+        Map.of("--help", "${name}.etcd", "dev --help", "", "grpc-proxy start --help", "default.proxy")
+                .forEach((line, directory) -> assertThat(CommandLine.read(List.of(line.split(" ", -1)), Map.of())
+                                .toString())
+                        .contains("--data-dir '" + directory + "'"));
+    }
 }

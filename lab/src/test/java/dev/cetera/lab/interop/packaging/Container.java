@@ -78,6 +78,14 @@ final class Container {
         return this;
     }
 
+    /// Mounts a new named volume, which takes the owner and mode of the image's directory, as in Docker.
+    Container namedVolume(String target) throws IOException, InterruptedException {
+        var source =
+                sandbox.run("cd \"$(mktemp -d /srv/volume.XXXXXX)\"; cp -a \"/srv/bundle/rootfs$1/.\" .; pwd", target);
+        options.addAll(List.of("--bind", source, target));
+        return this;
+    }
+
     Container readOnly(String source, String target) {
         options.addAll(List.of("--ro-bind", source, target));
         return this;

@@ -55,10 +55,10 @@ class ImageInteropTest {
     /// The member reads the limit as in a container, but the kernel does not enforce it: the test leaves the machine's
     /// control groups alone, and samples the memory that could not be reclaimed.
     @Test
-    void theDefaultCommandWorksIn256MiB() throws Exception {
+    void theDefaultCommandWorksIn256MiBAsAnyUser() throws Exception {
         sandbox.run("echo \"$1\" >/srv/limit", String.valueOf(LIMIT_BYTES));
-        var container = new Container(sandbox, 1, 0)
-                .volume("/var/lib/etcd")
+        var container = new Container(sandbox, 1, 1234)
+                .namedVolume("/var/lib/etcd")
                 .readOnly("/srv/limit", sandbox.run(LIMIT_FILE))
                 .variable("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379")
                 .variable("ETCD_ADVERTISE_CLIENT_URLS", "http://10.0.0.1:2379");
