@@ -23,6 +23,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLHandshakeException;
 
 /// Sends v2 requests to the endpoints in random order, and stays with the first one that responds without a 5xx status.
 /// Confined to one thread.
@@ -105,7 +106,9 @@ final class V2Client implements AutoCloseable {
                 errors.add(failed);
             }
             Collections.rotate(endpoints, -1);
-            if (request.kind() == Kind.ONCE && !(errors.getLast() instanceof ConnectException)) {
+            var last = errors.getLast();
+            boolean hadNoEffect = last instanceof ConnectException || last.getCause() instanceof SSLHandshakeException;
+            if (request.kind() == Kind.ONCE && !hadNoEffect) {
                 break;
             }
         }
