@@ -215,7 +215,8 @@ final class AutopilotInvariants {
         emptied(process);
         if (directory != null) {
             directories.put(process, directory);
-        } else {
+        }
+        if (directory == null || directory.damaged) {
             remounted.add(process);
         }
     }
