@@ -238,6 +238,14 @@ enum KnownDifference {
                     && s.has(
                             MemberUpdateRequest.class,
                             update -> s.topology().learners().stream().anyMatch(id -> id == update.getID())))),
+    UPDATE_TO_TAKEN_URL(
+            "Restart after a `member update` was rejected for another member's URL",
+            new Skipped(s -> !s.anyBefore(V3_6)
+                    && s.has(
+                            MemberUpdateRequest.class,
+                            update -> s.topology().members().stream()
+                                    .anyMatch(id -> id != update.getID()
+                                            && update.getPeerURLsList().contains(Placeholders.peerUrl(id)))))),
     PROMOTION_OF_LAGGING_VOTER(
             "`member promote` of a voter that lags",
             new Answered((s, mixed, go) -> s.is("MemberPromote")
