@@ -61,7 +61,7 @@ public record ConnectFailures(
         }
         // gRPC marks a close during the handshake with the name of the handler that was waiting.
         boolean inHandshake = String.valueOf(status.getDescription()).contains("ClientTlsHandler");
-        return encrypted && inHandshake ? WITHOUT_TLS : closed();
+        return (encrypted && inHandshake ? WITHOUT_TLS : closed()) + ", or it is still starting";
     }
 
     /// Explains a failed TLS handshake.

@@ -82,6 +82,7 @@ final class Endpoint {
     /// The number of connections that the client has closed.
     private final AtomicInteger connection = new AtomicInteger();
     private final AtomicInteger openCalls = new AtomicInteger();
+    private final AtomicInteger openHealthChecks = new AtomicInteger();
     private volatile long lastResponseNanos = System.nanoTime();
 
     /// Whether a call has started since the last response. It stays set when a call times out, so that the peer is
@@ -201,7 +202,7 @@ final class Endpoint {
     }
 
     boolean hasOpenCalls() {
-        return openCalls.get() > 0;
+        return openCalls.get() > 0 || openHealthChecks.get() > 0;
     }
 
     void heard() {
@@ -357,6 +358,7 @@ final class Endpoint {
     }
 
     private void checkHealth(ManagedChannel over, Consumer<Status> onClose) {
+        openHealthChecks.incrementAndGet();
         var call = over.newCall(
                 HEALTH,
                 CallOptions.DEFAULT.withDeadlineAfter(
@@ -365,6 +367,7 @@ final class Endpoint {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
+                        openHealthChecks.decrementAndGet();
                         onClose.accept(status);
                     }
                 },
