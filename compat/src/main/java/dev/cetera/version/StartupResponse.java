@@ -3,8 +3,8 @@ package dev.cetera.version;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// What the client port of a starting member sends to a connection without TLS. The request has had no effect, so
-/// even a write may be sent to another member. Stateless.
+/// What the client port of a starting member sends to an HTTP/1 client without TLS. The request has had no effect,
+/// so even a write may be sent to another member. Stateless.
 public final class StartupResponse {
     /// The header that distinguishes this response from other 503 responses.
     public static final String HEADER = "X-Cetera-Starting";
@@ -16,7 +16,20 @@ public final class StartupResponse {
     /// The number of bytes that [#begins] examines.
     public static final int START_BYTES = START.length();
 
+    /// The number of bytes that [#isOmittedFor] needs, unless the first is that of a TLS handshake.
+    public static final int REQUEST_BYTES = 4;
+
+    /// The TLS record type of a handshake.
+    private static final byte HANDSHAKE = 22;
+
     private StartupResponse() {}
+
+    /// Returns whether a connection that begins with these bytes is closed without a response: one with TLS or HTTP/2.
+    /// gRPC for Java reports a closed connection as `UNAVAILABLE`, but an HTTP/1 response as `INTERNAL`.
+    public static boolean isOmittedFor(byte[] start) {
+        return (start.length > 0 && start[0] == HANDSHAKE)
+                || new String(start, StandardCharsets.US_ASCII).startsWith("PRI ");
+    }
 
     /// Returns the response.
     ///

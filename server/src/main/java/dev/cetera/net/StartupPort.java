@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The port first refuses connections, so that after an ordinary start an open port means a member that serves. If the
 /// start takes longer, it accepts them, because a TCP probe may have to succeed before the rest of the quorum is
-/// started. Each connection then gets the [StartupResponse], or is closed if it begins a TLS handshake.
+/// started. Each connection then gets the [StartupResponse], or is closed if it uses TLS or HTTP/2.
 ///
 /// Thread-safe.
 public final class StartupPort implements Closeable {
@@ -35,9 +35,6 @@ public final class StartupPort implements Closeable {
     private static final int BACKLOG = 1024;
     private static final int TIMEOUT_MILLIS = 1000;
     private static final int ACCEPT_RETRY_MILLIS = 100;
-
-    /// The TLS record type of a handshake.
-    private static final int HANDSHAKE = 22;
 
     private final InetSocketAddress address;
     private final boolean shared;
@@ -118,9 +115,9 @@ public final class StartupPort implements Closeable {
         try (connection) {
             connection.setSoTimeout(TIMEOUT_MILLIS);
             var in = connection.getInputStream();
-            int first = in.read();
-            if (first != HANDSHAKE && first >= 0) {
-                connection.getOutputStream().write(StartupResponse.encode(/* withBody= */ first != 'H'));
+            var start = in.readNBytes(StartupResponse.REQUEST_BYTES);
+            if (start.length > 0 && !StartupResponse.isOmittedFor(start)) {
+                connection.getOutputStream().write(StartupResponse.encode(/* withBody= */ start[0] != 'H'));
             }
             connection.shutdownOutput();
             // Closing with unread input would reset the connection, and the client could lose the response.

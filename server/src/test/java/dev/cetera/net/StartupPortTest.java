@@ -60,7 +60,8 @@ final class StartupPortTest {
             assertThat(exchange(address, "POST / HTTP/1.0\r\n\r\n" + "x".repeat(20_000)))
                     .endsWith("\r\n\r\nthe member is starting, or waits for a quorum\n");
             assertThat(exchange(address, "HEAD / HTTP/1.0\r\n\r\n")).endsWith("Connection: close\r\n\r\n");
-            assertThat(exchange(address, "\026\003\001")).isEmpty();
+            assertThat(exchange(address, "\026\003\001\000")).isEmpty();
+            assertThat(exchange(address, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")).isEmpty();
         }
         new ServerSocket(address.getPort(), 1, LOOPBACK).close();
     }

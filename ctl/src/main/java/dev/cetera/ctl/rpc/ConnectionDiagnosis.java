@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -149,12 +148,8 @@ public final class ConnectionDiagnosis {
             if (answer.length > LENGTH_BYTES && answer[LENGTH_BYTES] == SETTINGS) {
                 return Optional.empty();
             }
-            var in = socket.getInputStream();
-            var rest = in.readNBytes(Math.min(in.available(), StartupResponse.START_BYTES - answer.length));
-            var start =
-                    ByteBuffer.allocate(StartupResponse.START_BYTES).put(answer).put(rest);
-            if (StartupResponse.begins(start.flip())) {
-                return Optional.of(StartupResponse.REASON);
+            if (answer.length == 0 && !encrypted()) {
+                return Optional.of(StartupResponse.REASON + "; or " + failures().closed());
             }
         } catch (SocketTimeoutException e) {
             return Optional.of(SILENT);

@@ -83,7 +83,7 @@ class ConnectionDiagnosisTest {
 
     @Test
     void aStartingMemberIsRecognized() throws Exception {
-        assertThat(answering(StartupResponse.encode(true), Target.TlsMode.FOR_HTTPS))
-                .contains("the member is starting, or waits for a quorum");
+        assertThat(answering(new byte[0], Target.TlsMode.FOR_HTTPS).orElseThrow())
+                .startsWith("the member is starting, or waits for a quorum; or the server is not a member");
     }
 }

@@ -37,9 +37,6 @@ public final class TcpProxy implements AutoCloseable {
     /// A client that sends more before the member's first byte stays with that member.
     private static final int MAX_REPLAY_BYTES = 8 << 10;
 
-    /// The TLS record type of a handshake.
-    private static final byte HANDSHAKE = 22;
-
     private final EndpointSelector selector;
     private final int endpointCount;
     private final Duration retryDelay;
@@ -186,7 +183,7 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         /// Recognizes a starting member, which has processed nothing: it sends the [StartupResponse], or closes the
-        /// connection instead of responding to a TLS handshake.
+        /// connection instead of responding to a TLS handshake or the HTTP/2 preface.
         private final class FirstResponse extends ChannelInboundHandlerAdapter {
             @Override
             public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -204,7 +201,8 @@ public final class TcpProxy implements AutoCloseable {
 
             @Override
             public void channelInactive(ChannelHandlerContext ctx) {
-                if (sent.isEmpty() || sent.byteAt(0) != HANDSHAKE || !failOver(ctx.channel())) {
+                var start = sent.substring(0, Math.min(sent.size(), StartupResponse.REQUEST_BYTES));
+                if (!StartupResponse.isOmittedFor(start.toByteArray()) || !failOver(ctx.channel())) {
                     ctx.fireChannelInactive();
                 }
             }

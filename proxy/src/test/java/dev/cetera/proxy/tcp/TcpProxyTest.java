@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.Executors;
@@ -107,22 +108,25 @@ class TcpProxyTest {
         }
     }
 
-    /// 71 begins a GET request, and 22 a TLS handshake.
+    /// The bytes 22 and 3 begin a TLS handshake.
     @ParameterizedTest
-    @ValueSource(bytes = {71, 22})
-    void aConnectionToAStartingMemberMovesToTheNextEndpoint(byte first) throws Exception {
+    @ValueSource(strings = {"GET ", "PRI ", "\026\003\001\001"})
+    void aConnectionToAStartingMemberMovesToTheNextEndpoint(String text) throws Exception {
+        var start = text.getBytes(StandardCharsets.US_ASCII);
         try (var starting = listen();
                 var member = listen();
                 var gateway = gateway(starting.getLocalPort(), member.getLocalPort());
                 var client = connect(gateway)) {
-            client.getOutputStream().write(new byte[] {first, 1});
+            client.getOutputStream().write(start);
             try (var accepted = starting.accept()) {
-                assertThat(accepted.getInputStream().readNBytes(2)).containsExactly(first, 1);
-                accepted.getOutputStream().write(first == 22 ? new byte[0] : StartupResponse.encode(true));
+                assertThat(accepted.getInputStream().readNBytes(start.length)).isEqualTo(start);
+                accepted.getOutputStream().write(text.equals("GET ") ? StartupResponse.encode(true) : new byte[0]);
             }
             try (var accepted = member.accept()) {
                 client.getOutputStream().write(2);
-                assertThat(accepted.getInputStream().readNBytes(3)).containsExactly(first, 1, 2);
+                assertThat(accepted.getInputStream().readNBytes(start.length + 1))
+                        .startsWith(start)
+                        .endsWith(2);
                 accepted.getOutputStream().write(5);
             }
             assertThat(client.getInputStream().readAllBytes()).containsExactly(5);
