@@ -288,6 +288,17 @@ enum KnownDifference {
                     && mixed.response() instanceof HashKVResponse hash
                     && s.has(HashKVRequest.class, request -> request.getRevision() == hash.getCompactRevision())
                     && go.failedWith("has been compacted"))),
+    HASH_KEPT_BY_ONLINE_UPGRADE(
+            "HashKV at the revision of a compaction that preceded a change of release",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.topology().hasChangedReleaseOnline(s.call().member())
+                    && mixed.response() instanceof HashKVResponse kept
+                    && s.has(HashKVRequest.class, request -> request.getRevision() > kept.getCompactRevision())
+                    && (go.failedWith("has been compacted")
+                            || (go.response() instanceof HashKVResponse computed
+                                    && s.has(
+                                            HashKVRequest.class,
+                                            request -> request.getRevision() == computed.getCompactRevision()))))),
     OPEN_STATUS(
             "Status and MemberList, with auth enabled",
             new Refused(

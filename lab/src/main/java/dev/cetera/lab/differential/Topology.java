@@ -33,6 +33,9 @@ final class Topology {
         boolean learner;
         boolean running;
 
+        /// Whether its release has ever changed without a restart.
+        boolean changedOnline;
+
         /// Null until the first start.
         @Nullable
         Server server;
@@ -69,6 +72,11 @@ final class Topology {
     /// Returns the cluster version or, while it is provisional, the release of the initial members.
     Release version() {
         return version;
+    }
+
+    /// Returns whether a member has kept running while its counterpart restarted with another release.
+    boolean hasChangedReleaseOnline(int member) {
+        return slot(member).changedOnline;
     }
 
     /// Returns whether the cluster version is still 3.0 because the members have never all run at once.
@@ -341,6 +349,7 @@ final class Topology {
     /// A Cetera member presents the cluster version, so its counterpart runs that release.
     private void changeVersion(Release target) {
         version = target;
+        members.values().forEach(slot -> slot.changedOnline |= slot.server != null && slot.server.isCetera());
         for (Slot slot : members.values()) {
             if (Server.CETERA.equals(slot.server)) {
                 slot.reference = target;
