@@ -112,6 +112,8 @@ class FeatureTest {
             Map.entry(Feature.ROOT_ROLE_PERMISSION, "-3.5.0 +3.6.0 +3.7.1"),
             Map.entry(Feature.GATEWAY_V3, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.GATEWAY_V2_RUNTIME, "-3.5.0 +3.6.0 +3.7.1"),
+            Map.entry(Feature.TEMPORARY_REDIRECT, "-3.4.45 +3.5.37 +3.7.5"),
+            Map.entry(Feature.DEPRECATED_FLAG_WARNINGS, "-3.5.37 +3.6.0 +3.7.5"),
             Map.entry(Feature.HEALTH_REASON, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.NON_LEARNER_CHECK, "-3.4.0 +3.5.0 +3.7.1"),
             Map.entry(Feature.PEER_PROTOCOL, "-2.3.8 +3.0.0 +4.0.0"),
