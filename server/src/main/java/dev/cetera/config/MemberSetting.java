@@ -23,7 +23,7 @@ public final class MemberSetting {
     static final Setting<Boolean> INITIAL_ELECTION_TICK_ADVANCE = Setting.bool("initial-election-tick-advance");
     static final Setting<List<Url>> LISTEN_PEER_URLS = Setting.urls("listen-peer-urls");
     static final Setting<List<Url>> LISTEN_CLIENT_URLS = Setting.urls("listen-client-urls");
-    static final Setting<Long> MAX_SNAPSHOTS = Setting.unsigned("max-snapshots");
+    public static final Setting<Long> MAX_SNAPSHOTS = Setting.unsigned("max-snapshots");
     static final Setting<Long> MAX_WALS = Setting.unsigned("max-wals");
     static final Setting<String> CORS = Setting.text("cors");
     static final Setting<String> HOST_WHITELIST = Setting.text("host-whitelist");

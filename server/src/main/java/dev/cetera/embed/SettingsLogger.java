@@ -30,7 +30,7 @@ final class SettingsLogger {
     }
 
     private static void warnAboutDeprecatedFlags(Settings settings, Version release) {
-        if (settings.isSet("max-snapshots")) {
+        if (settings.isSet(MemberSetting.MAX_SNAPSHOTS)) {
             LOG.warning("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         }
         if (!settings.isSet(MemberSetting.V2_DEPRECATION)) {
