@@ -30,7 +30,6 @@ class CtlTest {
                 \tdel
                 \tlease
                 \tlock
-                \tca
 
                 Run 'ceteractl --help' for usage.
                 """);
