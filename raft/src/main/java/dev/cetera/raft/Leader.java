@@ -360,6 +360,13 @@ final class Leader implements RoleState {
         maybeSendTimeoutNow(progress);
     }
 
+    /// Accepts the next configuration change at once. A client may send it before the applied index rises.
+    void confChangeApplied(long index) {
+        if (index == pendingConfIndex) {
+            pendingConfIndex = 0;
+        }
+    }
+
     void reconfigure(Membership changed) {
         members = changed;
         updatePeers();

@@ -510,9 +510,12 @@ public final class Raft {
     }
 
     private ConfState reconfigure(Membership changed) {
-        pendingConfChanges.poll();
+        var index = pendingConfChanges.poll();
         members = changed;
         if (state instanceof Leader leader) {
+            if (index != null) {
+                leader.confChangeApplied(index);
+            }
             leader.reconfigure(members);
         }
         return members.conf();

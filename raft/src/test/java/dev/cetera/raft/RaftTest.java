@@ -157,6 +157,18 @@ final class RaftTest {
     }
 
     @Test
+    void theNextConfigurationChangeIsAcceptedBeforeTheAppliedIndexIsReported() {
+        var raft = leader();
+        var change = new ConfChange(1, ConfChange.Type.ADD_LEARNER, 2, new byte[0]);
+        raft.proposeConfChange(change, new byte[] {'?', '2'});
+        raft.persisted(write(raft.ready()).done());
+        raft.ready();
+        assertThat(raft.proposeConfChange(change, new byte[] {'?', '2'})).isInstanceOf(ProposalResult.Refused.class);
+        raft.confChanged(change);
+        assertThat(raft.proposeConfChange(change, new byte[] {'?', '2'})).isInstanceOf(ProposalResult.Accepted.class);
+    }
+
+    @Test
     void theLogIsForgottenUpToWhatIsApplied() {
         var raft = leader();
         LongStream.range(0, 50).forEach(n -> raft.propose(new byte[10]));

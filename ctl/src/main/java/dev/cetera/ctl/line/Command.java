@@ -183,7 +183,8 @@ public final class Command<S> {
     public List<String> similar(String word) {
         var names = children.stream()
                 .map(Command::name)
-                .filter(name -> name.startsWith(word) || EditDistance.between(word, name) <= Math.min(2, name.length() - 1))
+                .filter(name ->
+                        name.startsWith(word) || EditDistance.between(word, name) <= Math.min(2, name.length() - 1))
                 .toList();
         if (!names.isEmpty()) {
             return names;
