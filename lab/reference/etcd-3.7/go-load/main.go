@@ -5,6 +5,8 @@
 // It runs one command per line of standard input, so that its caller can measure the server between two commands:
 //
 //	connect N                 opens N more connections, one at a time, and reads a key on each
+//	first                     sends each kind of request several times; its latency is the most by which the first of
+//	                          a kind was slower than the median of the others
 //	put CLIENTS COUNT MILLIS  writes until COUNT requests are done or MILLIS have passed; 0 is no limit
 //	get CLIENTS COUNT MILLIS  the same with linearizable reads of one key
 //	steady RATE MILLIS        writes at a fixed rate per second, through one client that has all endpoints
@@ -77,6 +79,8 @@ func (g *generator) run(line string, results *recorder) error {
 		return g.connect(args[0], results)
 	case name == "steady" && len(args) == 2 && args[0] > 0:
 		return g.steady(args[0], millis(args[1]), results)
+	case name == "first" && len(args) == 0:
+		return g.first(results)
 	case len(g.connections) == 0:
 		return fmt.Errorf("expected connect as the first command")
 	case name == "put" && len(args) == 3:

@@ -80,7 +80,7 @@ public final class CompareCommand implements Callable<Integer> {
                 .toList();
         var names = programs.stream().map(Program::name).toList();
         var figures = new Figures(names);
-        for (var suite : suites.isEmpty() ? List.of(Suite.values()) : suites) {
+        for (var suite : suites.isEmpty() ? Suite.all() : suites) {
             for (int round = 0; round < rounds; round++) {
                 for (var program : round % 2 == 0 ? programs : programs.reversed()) {
                     run(suite, program, (figure, value) -> {
@@ -103,8 +103,10 @@ public final class CompareCommand implements Callable<Integer> {
     private void run(Suite suite, Program program, ObjDoubleConsumer<Figure> results)
             throws IOException, InterruptedException {
         ServerOptions.Use use = cluster -> {
+            long startNanos = System.nanoTime();
             cluster.start(Collections.nCopies(suite.members, program));
-            suite.measurement.take(new Run(program, cluster, scale, results));
+            double startSeconds = (System.nanoTime() - startNanos) / 1e9;
+            suite.measurement.take(new Run(program, cluster, startSeconds, scale, results));
         };
         switch (suite.security) {
             case PLAINTEXT -> serverOptions.fresh(suite.members, use);

@@ -40,11 +40,14 @@ final class KeyValueSuite {
     }
 
     private static void firstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
-        // The JIT compiler stays busy for a moment after the member starts serving.
-        run.idle(1_000);
+        StartSuite.timeUntilServing(run);
+        run.idle(StartSuite.SETTLE_MILLIS);
         run.cost("CPU to start, s", Run.cpuSeconds(run.cluster()));
         run.cost("memory when idle, MB", run.residentMegabytes());
         run.cost("anonymous memory when idle, MB", run.unreclaimableMegabytes());
+        run.cost(
+                "first request of a kind, most ms above a later one",
+                load.run("first").p99Millis());
         var connections = load.run("connect", FIRST_CONNECTIONS);
         if (run.cluster().tls() != null) {
             run.cost("CPU for the first 65 connections, s", connections.cpuSeconds());

@@ -12,8 +12,9 @@ import java.util.function.ObjDoubleConsumer;
 /// One run of a suite on one server. Not thread-safe.
 ///
 /// @param cluster a cluster that has just become healthy
+/// @param startSeconds the time from the launch of its members until then
 /// @param scale the factor for all request counts and durations
-record Run(Program program, Cluster cluster, double scale, ObjDoubleConsumer<Figure> results) {
+record Run(Program program, Cluster cluster, double startSeconds, double scale, ObjDoubleConsumer<Figure> results) {
     /// Returns whether the server is Go etcd rather than a build of Cetera.
     boolean isEtcd() {
         return program.name().startsWith("etcd");

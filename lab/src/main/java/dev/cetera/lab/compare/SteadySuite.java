@@ -10,13 +10,9 @@ final class SteadySuite {
     private static final int MEASURE_MILLIS = 20_000;
     private static final int WARM_UP_MILLIS = 60_000;
 
-    /// The time from one member's stop to the next one's.
-    private static final int RESTART_MILLIS = 12_000;
-
     private SteadySuite() {}
 
     static void measure(Run run) throws IOException, InterruptedException {
-        var members = run.cluster().members();
         run.cost("idle after the start, CPU per member, % of a core", idlePercent(run));
 
         try (var load = new GoLoad(run.cluster())) {
@@ -25,18 +21,6 @@ final class SteadySuite {
             run.cost("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
             run.cost("1,000 puts a second, p99 in ms", puts.p99Millis());
             run.cost("idle after that load, CPU per member, % of a core", idlePercent(run));
-
-            long periodMillis = run.scaled(RESTART_MILLIS);
-            load.start("steady", PUTS_PER_SECOND, periodMillis * members.size());
-            for (var member : members) {
-                long startNanos = System.nanoTime();
-                member.terminate();
-                member.start(run.program());
-                Thread.sleep(Math.max(0, periodMillis - (System.nanoTime() - startNanos) / 1_000_000));
-            }
-            run.cost(
-                    "the same while members restart in turn, p99 in ms",
-                    load.await().p99Millis());
         }
     }
 

@@ -1,6 +1,8 @@
 package dev.cetera.lab.compare;
 
 import java.io.IOException;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 
 /// A kind of cluster and the measurements that are taken on it.
@@ -8,6 +10,11 @@ enum Suite {
     STEADY("3 members", 3, Security.PLAINTEXT, SteadySuite::measure),
     ONE("1 member", 1, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
     THREE("3 members", 3, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
+    ONE_COLD("1 member", 1, Security.PLAINTEXT, KeyValueSuite::cold),
+    THREE_COLD("3 members", 3, Security.PLAINTEXT, KeyValueSuite::cold),
+    RESTARTS("3 members", 3, Security.PLAINTEXT, StartSuite::restarts),
+    START_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, StartSuite::timeUntilServing),
+    IDLE("1 member", 1, Security.PLAINTEXT, StartSuite::idleMemory),
     ONE_TLS("1 member, TLS", 1, Security.MUTUAL_TLS, KeyValueSuite::cold),
     THREE_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, KeyValueSuite::cold),
     NODES("Kubernetes traffic, TLS", 1, Security.MUTUAL_TLS, NodesSuite::measure),
@@ -36,6 +43,11 @@ enum Suite {
         this.members = members;
         this.security = security;
         this.measurement = measurement;
+    }
+
+    /// Returns the suites that together take every measurement once.
+    static List<Suite> all() {
+        return List.copyOf(EnumSet.complementOf(EnumSet.of(ONE_COLD, THREE_COLD, START_TLS)));
     }
 
     /// Returns the name used on the command line.

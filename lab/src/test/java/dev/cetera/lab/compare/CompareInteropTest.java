@@ -21,11 +21,20 @@ class CompareInteropTest {
         int code = new CommandLine(new CompareCommand(new ServerOptions(_ -> Program.underTest())))
                 .setOut(new PrintWriter(out))
                 .execute(
-                        "steady", "one", "nodes", "apiserver", "cli-tls", "--rounds=1", "--scale=0.01", "--dir=" + dir);
+                        "restarts",
+                        "idle",
+                        "steady",
+                        "one",
+                        "nodes",
+                        "apiserver",
+                        "cli-tls",
+                        "--rounds=1",
+                        "--scale=0.01",
+                        "--dir=" + dir);
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(21)
+                .hasSize(25)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
     }

@@ -1,0 +1,51 @@
+package dev.cetera.lab.compare;
+
+import java.io.IOException;
+
+/// Measures what clients see after members have started, under a load far below saturation. Stateless.
+final class StartSuite {
+    /// The time from a healthy cluster to its first measured request.
+    static final int SETTLE_MILLIS = 5_000;
+
+    private static final int PUTS_PER_SECOND = 1_000;
+    private static final int FIRST_MILLIS = 5_000;
+    private static final int BEFORE_RESTARTS_MILLIS = 15_000;
+    private static final int IDLE_MILLIS = 120_000;
+
+    /// The time from one member's stop to the next one's.
+    private static final int RESTART_MILLIS = 12_000;
+
+    private StartSuite() {}
+
+    static void timeUntilServing(Run run) {
+        run.cost("time until a new cluster serves, s", run.startSeconds());
+    }
+
+    static void idleMemory(Run run) throws IOException, InterruptedException {
+        run.idle(IDLE_MILLIS);
+        run.cost("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
+    }
+
+    static void restarts(Run run) throws IOException, InterruptedException {
+        var members = run.cluster().members();
+        try (var load = new GoLoad(run.cluster())) {
+            run.idle(SETTLE_MILLIS);
+            var first = load.run("steady", PUTS_PER_SECOND, run.scaled(FIRST_MILLIS));
+            run.cost("first 5 s of 1,000 puts a second, p99 in ms", first.p99Millis());
+            if (!run.isEtcd()) {
+                load.run("steady", PUTS_PER_SECOND, run.scaled(BEFORE_RESTARTS_MILLIS));
+            }
+            long periodMillis = run.scaled(RESTART_MILLIS);
+            load.start("steady", PUTS_PER_SECOND, periodMillis * members.size());
+            for (var member : members) {
+                long startNanos = System.nanoTime();
+                member.terminate();
+                member.start(run.program());
+                Thread.sleep(Math.max(0, periodMillis - (System.nanoTime() - startNanos) / 1_000_000));
+            }
+            run.cost(
+                    "1,000 puts a second while members restart in turn, p99 in ms",
+                    load.await().p99Millis());
+        }
+    }
+}
