@@ -66,7 +66,7 @@ public final class UpgradeCommand implements Callable<Integer> {
         }
         var oldProgram = withVersion("old", Program.named(from));
         var newProgram = withVersion("new", Program.named(to));
-        boolean withinLimit = true;
+        int stalls = 0;
         for (var leader : leading) {
             for (int run = 1; run <= runs; run++) {
                 var title = "run " + run + ", " + (leader == Leading.OLD ? oldProgram : newProgram).name() + " leading";
@@ -75,10 +75,13 @@ public final class UpgradeCommand implements Callable<Integer> {
                 try (var cluster = Cluster.of(root, 3)) {
                     steps = new RollingUpgrade(cluster, oldProgram, newProgram).run(leader);
                 }
-                withinLimit &= report(command.getOut(), title, steps, root);
+                stalls += report(command.getOut(), title, steps, root) ? 0 : 1;
             }
         }
-        return withinLimit ? 0 : 1;
+        command.getOut()
+                .println(stalls + " of " + leading.length * runs + " runs had a gap above " + limitMillis + " ms");
+        command.getOut().flush();
+        return stalls == 0 ? 0 : 1;
     }
 
     private static Program withVersion(String role, Program program) {
