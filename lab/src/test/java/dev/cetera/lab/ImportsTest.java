@@ -39,7 +39,7 @@ class ImportsTest {
             net http http.ops http.json http.v2 http2 listener discovery
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
-            embed training launcher
+            warmup embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz
             lab.stats lab.load lab.compare lab.micro lab.mutation lab.upgrade lab.differential lab
             """.strip().split("\\s+", -1));
@@ -57,7 +57,7 @@ class ImportsTest {
             "(rpc|net|http|http2|listener)(\\..*)?", "node\\..*|raft|wal|snap|bolt|disk",
             "peer\\..*", "node\\.(?!spi).*|apply|wal|snap|bolt|disk",
             // These are clients of the member's own services.
-            "http\\.json|rpc\\.concurrency|training", "node.*|rpc\\..*",
+            "http\\.json|rpc\\.concurrency|warmup|training", "node.*|rpc\\..*",
             // Proxies have no member.
             "proxy\\..*", "embed|node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.

@@ -68,7 +68,8 @@ final class DevMember {
                 "--listen-client-urls=" + clientUrl(),
                 "--advertise-client-urls=" + clientUrl(),
                 "--listen-peer-urls=" + peerUrl(),
-                "--initial-advertise-peer-urls=" + peerUrl()));
+                "--initial-advertise-peer-urls=" + peerUrl(),
+                "--warm-up=false"));
         command.addAll(flags);
         var builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)

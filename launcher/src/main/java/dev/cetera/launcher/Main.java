@@ -61,6 +61,9 @@ public final class Main {
     private final PrintStream out;
     private final PrintStream err;
 
+    /// Whether `--warm-up` has its default. It is off for a member that a test supplies.
+    private final boolean warmsUpByDefault;
+
     /// Whether a member is being opened. Read by the signal handler.
     private volatile boolean opening;
 
@@ -69,14 +72,16 @@ public final class Main {
     }
 
     private Main(CatchUpProgress progress) {
-        this(Standalone.members(progress), progress, stream(FileDescriptor.out), stream(FileDescriptor.err));
+        this(Standalone.members(progress), progress, stream(FileDescriptor.out), stream(FileDescriptor.err), true);
     }
 
     Main(NodeFactory factory, PrintStream out, PrintStream err) {
-        this(factory, new CatchUpProgress(TimeSource.system()), out, err);
+        this(factory, new CatchUpProgress(TimeSource.system()), out, err, false);
     }
 
-    private Main(NodeFactory factory, CatchUpProgress progress, PrintStream out, PrintStream err) {
+    private Main(
+            NodeFactory factory, CatchUpProgress progress, PrintStream out, PrintStream err, boolean warmsUpByDefault) {
+        this.warmsUpByDefault = warmsUpByDefault;
         this.factory = factory;
         this.progress = progress;
         this.out = out;
@@ -165,7 +170,7 @@ public final class Main {
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = Standalone.discover(config);
-            return serve(discovered, setup.following(factory, logs), logs, systemd);
+            return serve(withWarmUp(discovered), setup.following(factory, logs), logs, systemd);
         } catch (IOException failed) {
             if (failed instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
                 LOG.notice("discovery cluster full, falling back to proxy");
@@ -179,6 +184,15 @@ public final class Main {
         } finally {
             logs.flush();
         }
+    }
+
+    /// Sets `--warm-up` unless it is set, because an embedded member does not warm up by default.
+    private Config withWarmUp(Config config) {
+        return warmsUpByDefault && !config.settings().isSet(MemberSetting.WARM_UP)
+                ? config.toBuilder()
+                        .settings(config.settings().with(MemberSetting.WARM_UP.name(), "true"))
+                        .build()
+                : config;
     }
 
     private int serve(Config config, NodeFactory nodes, Logs logs, SystemdNotifier systemd)

@@ -77,6 +77,7 @@ public final class MemberSetting {
     public static final Setting<Duration> COMPACTION_SLEEP_INTERVAL = Setting.duration("compaction-sleep-interval");
     public static final Setting<Long> SNAPSHOT_CATCHUP_ENTRIES = Setting.unsigned("snapshot-catchup-entries");
     public static final Setting<Long> CATCH_UP_WAL_BYTES = Setting.unsigned("catch-up-wal-bytes");
+    public static final Setting<Boolean> WARM_UP = Setting.bool("warm-up");
     public static final Setting<Boolean> MEMORY_MLOCK = Setting.bool("memory-mlock");
     static final Setting<Duration> CORRUPT_CHECK_TIME = Setting.duration("corrupt-check-time");
     public static final Setting<Duration> COMPACT_HASH_CHECK_TIME = Setting.duration("compact-hash-check-time");

@@ -225,6 +225,11 @@ final class ServerFlags {
                         SETTING,
                         "Disk space beyond --max-wals for members that catch up; 0 selects the default (Cetera only)."),
                 flag(
+                        MemberSetting.WARM_UP,
+                        "true",
+                        SETTING,
+                        "Compile the request paths at startup, with load on a temporary store (Cetera only)."),
+                flag(
                         MemberSetting.CORS,
                         "",
                         SERVED,

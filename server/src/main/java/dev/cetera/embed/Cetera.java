@@ -67,6 +67,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A running member with its client and peer listeners. Start one with [#start(Config, Consumer)].
@@ -78,6 +79,8 @@ public final class Cetera implements AutoCloseable {
     /// The shutdown grace period for requests. Two election timeouts are added to it, so that it equals the
     /// proposal timeout.
     private static final long GRACE_MILLIS = 5000;
+
+    private static final String STOPPING = "the member is stopping";
 
     private final Config config;
     private final PresentedRelease release;
@@ -96,14 +99,20 @@ public final class Cetera implements AutoCloseable {
     /// Null if the member has a WAL from an earlier start.
     private volatile @Nullable FirstStart firstStart;
 
-    private boolean closed;
+    /// Null until the member is ready, and if it does not warm up.
+    private volatile @Nullable WarmUp warmUp;
 
-    private Cetera(Config config) {
+    /// Whether the member may still decide to warm up before it serves, or is doing so.
+    private volatile boolean delaysClients;
+
+    private volatile boolean closed;
+
+    private Cetera(Config config, Supplier<EventLoops> eventLoops) {
         this.config = config;
         this.release = new PresentedRelease(DiskMember.estimateRelease(config));
         this.metrics = new Metrics(
                 config.metrics() == MetricsDetail.EXTENSIVE ? Metrics.Detail.WITH_DURATIONS : Metrics.Detail.BASIC);
-        this.eventLoops = EventLoops.best();
+        this.eventLoops = eventLoops.get();
     }
 
     /// Returns a builder that configures a member with Java types and starts it.
@@ -166,9 +175,35 @@ public final class Cetera implements AutoCloseable {
     /// @param logLevel called when an operator changes the log level over HTTP
     static Cetera start(Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal)
             throws IOException {
-        var cetera = new Cetera(config);
+        return start(config, factory, logLevel, fatal, WarmUp.Limits.defaults());
+    }
+
+    /// As [#start(Config, NodeFactory, Consumer, Consumer)], with other bounds for the warm-up.
+    static Cetera start(
+            Config config,
+            NodeFactory factory,
+            Consumer<LogLevel> logLevel,
+            Consumer<Throwable> fatal,
+            WarmUp.Limits warmUpLimits)
+            throws IOException {
+        return start(new Cetera(config, EventLoops::best), factory, logLevel, fatal, warmUpLimits);
+    }
+
+    /// Starts a member of a [ScratchCluster]. If it fails, so do its requests.
+    static Cetera startScratch(Config config, Path directory, NodeFactory factory) throws IOException {
+        var cetera = new Cetera(config, () -> EventLoops.within(directory));
+        return start(cetera, factory, _ -> {}, _ -> {}, WarmUp.Limits.defaults());
+    }
+
+    private static Cetera start(
+            Cetera cetera,
+            NodeFactory factory,
+            Consumer<LogLevel> logLevel,
+            Consumer<Throwable> fatal,
+            WarmUp.Limits warmUpLimits)
+            throws IOException {
         try {
-            cetera.open(factory, logLevel, why -> cetera.reportFatal(why, fatal));
+            cetera.open(factory, logLevel, why -> cetera.reportFatal(why, fatal), warmUpLimits);
             return cetera;
         } catch (Throwable failed) { // includes Errors, such as from an incompatible gRPC on the class path
             cetera.close();
@@ -188,8 +223,12 @@ public final class Cetera implements AutoCloseable {
         }
     }
 
-    private void open(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal) throws IOException {
+    private void open(
+            NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal, WarmUp.Limits warmUpLimits)
+            throws IOException {
         firstStart = DiskMember.firstStart(config);
+        boolean founds = isNew(config) && config.clustering().beginning() == Beginning.FOUND;
+        delaysClients = warmsUp() && !founds;
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
         var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
         var source = listeners.source();
@@ -219,7 +258,8 @@ public final class Cetera implements AutoCloseable {
         }
         logConfig();
         boolean initialized = !isNew(config);
-        var access = new NodeFactory.PeerAccess(peerTransport, httpPeerClient, release, () -> listen(client));
+        var access =
+                new NodeFactory.PeerAccess(peerTransport, httpPeerClient, release, () -> listenUnlessDelayed(client));
         var running = factory.start(config, metrics, access, fatal);
         member = running;
         SettingsLogger.log(config, release.get(), initialized); // only now is the release certain
@@ -258,6 +298,7 @@ public final class Cetera implements AutoCloseable {
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(client::disconnect);
         var _ = running.ready()
+                .thenCompose(_ -> warmUp(node, peerTransport, listeners, warmUpLimits))
                 .thenRun(() -> serve(running, client, forClients, logLevel))
                 .whenComplete((_, failed) -> {
                     if (failed != null) {
@@ -265,6 +306,53 @@ public final class Cetera implements AutoCloseable {
                         fatal.accept(cause);
                     }
                 });
+    }
+
+    /// The default of the flag applies only to the server program, which sets it.
+    private boolean warmsUp() {
+        return config.settings().isSet(MemberSetting.WARM_UP)
+                && config.settings().get(MemberSetting.WARM_UP);
+    }
+
+    /// Starts the warm-up, if there is one, and returns a future that completes when the member should serve.
+    private CompletableFuture<Void> warmUp(Node node, PeerTransport peers, Listeners listeners, WarmUp.Limits limits) {
+        if (!warmsUp()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var shape = new ScratchCluster.Shape(
+                release.get(),
+                node.members().size() > 1,
+                !config.addresses().listenClient().stream().allMatch(Url::isSecure),
+                listeners.tlsInUse());
+        var started = new WarmUp(
+                limits,
+                shape,
+                () -> delaysClients && othersServe(node, peers),
+                () -> metrics.grpc.unaryRequests() + node.revision());
+        warmUp = started;
+        if (closed) {
+            started.stop(STOPPING);
+        }
+        return started.start();
+    }
+
+    /// Returns whether another member leads, and a quorum without this member is connected.
+    private static boolean othersServe(Node node, PeerTransport peers) {
+        var voters = node.members().stream().filter(each -> !each.learner()).toList();
+        long connected = voters.stream()
+                .filter(voter -> voter.id() != node.memberId()
+                        && peers.activeSince(voter.id()).isPresent())
+                .count();
+        return node.hasLeader() && !node.isLeader() && connected > voters.size() / 2;
+    }
+
+    /// Connections that are accepted during a warm-up would wait for it, instead of moving to another member.
+    private void listenUnlessDelayed(MuxListener port) {
+        var running = member;
+        var peers = transport;
+        if (!delaysClients || (running != null && peers != null && !othersServe(running.node(), peers))) {
+            listen(port);
+        }
     }
 
     private static void listen(MuxListener port) {
@@ -326,6 +414,9 @@ public final class Cetera implements AutoCloseable {
 
     private void serve(
             NodeFactory.Running running, MuxListener client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
+        if (closed) {
+            return;
+        }
         var node = running.node();
         v2 = new V2Api(
                 node,
@@ -340,6 +431,7 @@ public final class Cetera implements AutoCloseable {
         } catch (BindFailure failed) {
             throw new CompletionException(failed);
         }
+        delaysClients = false;
         if (!web().origins().isEmpty()) {
             LOG.info("cors = " + String.join(",", web().origins()));
         }
@@ -460,7 +552,7 @@ public final class Cetera implements AutoCloseable {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT);
             metricsListeners.add(port);
-            port.serve(OpsRoutes.metrics(node, metrics));
+            port.serve(OpsRoutes.metrics(node, metrics, () -> delaysClients));
             LOG.info("listening for metrics on " + url);
         }
     }
@@ -544,6 +636,10 @@ public final class Cetera implements AutoCloseable {
                         name, stage, config.settings().gate(name)));
     }
 
+    long memberId() {
+        return Objects.requireNonNull(member).node().memberId();
+    }
+
     Metrics metrics() {
         return metrics;
     }
@@ -579,15 +675,32 @@ public final class Cetera implements AutoCloseable {
     /// An interrupt cuts the waiting short, but the member is still closed. If another thread is already closing
     /// the member, this method returns when that has finished, so the member can then be started again.
     @Override
-    public synchronized void close() {
+    public void close() {
+        close(true);
+    }
+
+    /// Closes a member whose clients and peers are being closed too, without waiting for them.
+    void discard() {
+        close(false);
+    }
+
+    private synchronized void close(boolean gracefully) {
         if (closed) {
             return;
         }
         closed = true;
+        var warming = warmUp;
+        if (warming != null) {
+            warming.stop(STOPPING);
+        }
         // Defer any interrupt until the end. Otherwise the steps below would abort and leak ports and threads.
         boolean interrupted = false;
         try {
-            stopServing();
+            if (gracefully) {
+                stopServing();
+            } else if (clientPort != null) {
+                clientPort.close();
+            }
         } catch (InterruptedException _) {
             interrupted = true;
             if (clientPort != null) {
@@ -606,6 +719,9 @@ public final class Cetera implements AutoCloseable {
         } finally {
             interrupted |= Thread.interrupted();
             closeNetwork();
+            if (warming != null) {
+                warming.awaitEnd();
+            }
             failServing(new IOException("the member was closed"));
             if (interrupted) {
                 Thread.currentThread().interrupt();

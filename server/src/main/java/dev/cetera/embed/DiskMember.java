@@ -31,6 +31,7 @@ import dev.cetera.rpc.watch.WatchService;
 import dev.cetera.token.SimpleTokenProvider;
 import dev.cetera.token.TokenOptions;
 import dev.cetera.version.Version;
+import dev.cetera.wal.WalOptions;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.ServerServiceDefinition;
@@ -65,7 +66,7 @@ final class DiskMember implements NodeFactory.Running {
 
     static DiskMember start(Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
             throws IOException {
-        return start(config, metrics, peerAccess, end, new CatchUpProgress(TimeSource.system()));
+        return start(config, metrics, peerAccess, end, new CatchUpProgress(TimeSource.system()), WalOptions.DEFAULTS);
     }
 
     /// Starts a member whose progress the caller can observe before this method returns.
@@ -74,7 +75,8 @@ final class DiskMember implements NodeFactory.Running {
             Metrics metrics,
             NodeFactory.PeerAccess peerAccess,
             Consumer<Throwable> end,
-            CatchUpProgress catchUp)
+            CatchUpProgress catchUp,
+            WalOptions wal)
             throws IOException {
         var nodeMetrics = new PrometheusNodeMetrics(metrics);
         nodeMetrics.follow(catchUp);
@@ -104,6 +106,7 @@ final class DiskMember implements NodeFactory.Running {
                 .withTokens(tokenProvider)
                 .withMeters(nodeMetrics)
                 .withCatchUp(catchUp)
+                .withWalOptions(wal)
                 .withBeforePublished(peerAccess.acceptClients())
                 .withRemoved(() -> end.accept(new RemovedException()));
         var settings = memberConfig(config);

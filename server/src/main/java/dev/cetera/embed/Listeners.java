@@ -285,6 +285,15 @@ public final class Listeners {
         return issued == null ? Optional.empty() : Optional.of(ClusterCaSettings.status(issued));
     }
 
+    /// Returns the TLS settings of the client URLs if one of them uses TLS, otherwise those of the peer URLs if one of
+    /// them does, and otherwise null. With `--cluster-ca` they name no files.
+    Config.@Nullable Tls tlsInUse() {
+        if (config.addresses().listenClient().stream().anyMatch(Url::isSecure)) {
+            return clients;
+        }
+        return config.addresses().listenPeer().stream().anyMatch(Url::isSecure) ? peers : null;
+    }
+
     /// Logs the client TLS settings. Called once the member is running.
     void logClientTls() {
         if (issued != null) {

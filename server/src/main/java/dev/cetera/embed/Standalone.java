@@ -5,6 +5,7 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.version.Version;
+import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -40,7 +41,8 @@ public final class Standalone {
 
     /// Like [#openMember], for a member that reports how far it is with a long start.
     public static NodeFactory members(CatchUpProgress progress) {
-        return (config, metrics, peerAccess, end) -> DiskMember.start(config, metrics, peerAccess, end, progress);
+        return (config, metrics, peerAccess, end) ->
+                DiskMember.start(config, metrics, peerAccess, end, progress, WalOptions.DEFAULTS);
     }
 
     /// Binds the ports and starts the member that `factory` creates.

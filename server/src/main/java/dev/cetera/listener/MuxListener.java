@@ -283,6 +283,8 @@ public final class MuxListener implements AutoCloseable {
                 builder.withOption(EventLoops.reusePort(), true);
             }
             EventLoops.probing().forEach(option -> builder.withChildOption(option, TCP_KEEPALIVE_SECONDS));
+        } else {
+            builder.withChildOption(ChannelOption.SO_KEEPALIVE, null); // Netty would warn of it for each connection
         }
         configureKeepAlive(builder, keepAlive);
         return builder;

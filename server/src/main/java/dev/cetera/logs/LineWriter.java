@@ -62,6 +62,9 @@ final class LineWriter extends Handler {
 
     @Override
     public void publish(LogRecord record) {
+        if (MutedThreads.includeThisThread()) {
+            return; // a library's line
+        }
         if (!isLoggable(record)) {
             return;
         }

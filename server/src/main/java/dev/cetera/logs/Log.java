@@ -44,7 +44,9 @@ public final class Log {
         var record = new EventRecord(LogLevel.CRITICAL.level(), text, null);
         record.setLoggerName(logger.getName());
         record.setThrown(bug);
-        logger.log(record);
+        if (!MutedThreads.includeThisThread()) {
+            logger.log(record);
+        }
     }
 
     public void error(String text) {
@@ -66,7 +68,7 @@ public final class Log {
     /// Logs `text` in the text format, or `event` in the structured formats.
     public void log(LogLevel level, String text, @Nullable LogEvent event) {
         Level known = level.level();
-        if (logger.isLoggable(known)) {
+        if (logger.isLoggable(known) && !MutedThreads.includeThisThread()) {
             var record = new EventRecord(known, text, event);
             record.setLoggerName(logger.getName());
             logger.log(record);

@@ -157,6 +157,11 @@ public final class GrpcMetrics {
         return known;
     }
 
+    /// Returns the number of unary requests so far.
+    public long unaryRequests() {
+        return unaryClients.values().stream().mapToLong(Counter::value).sum();
+    }
+
     /// Counts a request by the API version that its client reports, which is null if it reports none.
     public void request(MethodDescriptor.MethodType type, @Nullable String clientVersion) {
         boolean unary = type == MethodDescriptor.MethodType.UNARY;

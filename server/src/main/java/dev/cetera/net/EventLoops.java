@@ -33,6 +33,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -67,6 +68,7 @@ public final class EventLoops implements AutoCloseable {
     private final ClientMemory peerMemory = ClientMemory.forPeers();
     private final HeapPool heapPool;
     private volatile @Nullable InetSocketAddress source;
+    private volatile @Nullable Path socketDirectory;
 
     EventLoops(
             IoHandlerFactory io,
@@ -122,16 +124,26 @@ public final class EventLoops implements AutoCloseable {
 
     /// As [#best()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
-        return best(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool());
+        return best(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool(), processors());
+    }
+
+    /// As [#best()], with one client loop, and with the names of Unix sockets relative to a directory.
+    public static EventLoops within(Path socketDirectory) {
+        var loops = best(ConnectionLimit.ofProcess(), HeapPlan.CURRENT.newPool(), 1);
+        loops.socketDirectory = socketDirectory;
+        return loops;
     }
 
     /// As [#best()], with the given connection limit.
     static EventLoops best(ConnectionLimit limit) {
-        return best(limit, HeapPlan.CURRENT.newPool());
+        return best(limit, HeapPlan.CURRENT.newPool(), processors());
     }
 
-    private static EventLoops best(ConnectionLimit limit, HeapPool pool) {
-        int threads = Runtime.getRuntime().availableProcessors();
+    private static int processors() {
+        return Runtime.getRuntime().availableProcessors();
+    }
+
+    private static EventLoops best(ConnectionLimit limit, HeapPool pool, int threads) {
         return Epoll.isAvailable()
                 ? new EventLoops(
                         EpollIoHandler.newFactory(MAX_EVENTS, DefaultSelectStrategyFactory.INSTANCE),
@@ -201,7 +213,9 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /// Returns this transport's address for a Unix socket path.
-    public SocketAddress file(String path) {
+    public SocketAddress file(String name) {
+        var directory = socketDirectory;
+        var path = directory == null ? name : directory.resolve(name).toString();
         return Epoll.isAvailable() ? new DomainSocketAddress(path) : UnixDomainSocketAddress.of(path);
     }
 

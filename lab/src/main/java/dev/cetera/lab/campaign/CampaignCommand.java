@@ -108,7 +108,8 @@ public final class CampaignCommand implements Callable<Integer> {
     /// Returns the server program with automatic builds disabled. `bin/lab` has already built it, and a restarting
     /// member must not wait for the compiler.
     private Program program() {
-        Program program = Program.named(server).with(Map.of("CETERA_BUILD", "never"));
+        Program program =
+                Program.named(server).with(Map.of("CETERA_BUILD", "never")).withoutWarmUp();
         try {
             var _ = program.version();
         } catch (UncheckedIOException | IllegalStateException noServer) {

@@ -79,7 +79,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         Program program = named(System.getProperty("cetera.server", "cetera"));
         trainAotOnce();
         // A nested build would overwrite the jars that this process is running from.
-        return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never"));
+        return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never")).withoutWarmUp();
     }
 
     private static synchronized void trainAotOnce() {
@@ -143,6 +143,11 @@ public record Program(String name, List<String> command, Map<String, String> env
         var all = new HashMap<>(environment);
         all.putAll(more);
         return new Program(name, command, all);
+    }
+
+    /// Returns a copy that does not warm up unless a flag says so. That saves seconds of CPU time at each start.
+    public Program withoutWarmUp() {
+        return name.startsWith("etcd") ? this : with(Map.of("ETCD_WARM_UP", "false"));
     }
 
     /// Returns a copy with a maximum heap such as `512m`, or this program for null. Go etcd ignores the setting.

@@ -14,6 +14,7 @@ import dev.cetera.version.Feature;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Serves `/health`. The member is healthy if it has not diverged, no alarm is active, there is a leader, and a
@@ -26,8 +27,10 @@ final class HealthEndpoint implements HttpRouter.Handler {
 
     private final Node node;
     private final Metrics metrics;
+    private final BooleanSupplier warmingUp;
 
-    HealthEndpoint(Node node, Metrics metrics) {
+    HealthEndpoint(Node node, Metrics metrics, BooleanSupplier warmingUp) {
+        this.warmingUp = warmingUp;
         this.node = node;
         this.metrics = metrics;
     }
@@ -97,7 +100,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
         @Override
         public void done(Long revision) {
             if (replied.compareAndSet(false, true)) {
-                reply.accept(healthy());
+                reply.accept(warmingUp.getAsBoolean() ? unhealthy("WARMING UP") : healthy());
             }
         }
 

@@ -7,6 +7,7 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.metrics.Registry;
 import dev.cetera.node.Node;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// The routing tables of the operational endpoints.
@@ -14,14 +15,20 @@ public final class OpsRoutes {
     private OpsRoutes() {}
 
     /// Returns the routes of `--listen-metrics-urls`.
-    public static HttpRouter metrics(Node node, Metrics metrics) {
-        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics))
-                .with(Map.of("/health", new HealthEndpoint(node, metrics), "/metrics", prometheus(metrics.registry())));
+    ///
+    /// @param warmingUp whether a warm-up keeps the member from serving clients
+    public static HttpRouter metrics(Node node, Metrics metrics, BooleanSupplier warmingUp) {
+        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics, warmingUp))
+                .with(Map.of(
+                        "/health",
+                        new HealthEndpoint(node, metrics, warmingUp),
+                        "/metrics",
+                        prometheus(metrics.registry())));
     }
 
     /// Returns the routes of the client port, which include those of [#metrics].
     public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> logLevel) {
-        return metrics(node, metrics)
+        return metrics(node, metrics, () -> false)
                 .with(Map.of(
                         "/version",
                         VersionEndpoint.forClients(node),

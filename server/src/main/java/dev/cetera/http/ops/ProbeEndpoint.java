@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,13 +39,16 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     private final Node node;
     private final Metrics metrics;
+    private final BooleanSupplier warmingUp;
     private final String type;
     private final List<Check> checks;
 
     /// Whether this endpoint serves a single check, which runs regardless of `exclude` and of the release.
     private final boolean single;
 
-    private ProbeEndpoint(Node node, Metrics metrics, String type, List<Check> checks, boolean single) {
+    private ProbeEndpoint(
+            Node node, Metrics metrics, BooleanSupplier warmingUp, String type, List<Check> checks, boolean single) {
+        this.warmingUp = warmingUp;
         this.node = node;
         this.metrics = metrics;
         this.type = type;
@@ -54,14 +58,15 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     /// Returns the routes of both probes and of each of their checks. `/livez` does not depend on other members,
     /// because restarting this one does not bring them back.
-    static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics) {
+    static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics, BooleanSupplier warmingUp) {
         var routes = new HashMap<String, HttpRouter.Handler>();
         Map.of("livez", List.of(Check.SERIALIZABLE_READ), "readyz", List.of(Check.values()))
                 .forEach((type, checks) -> {
-                    routes.put("/" + type, new ProbeEndpoint(node, metrics, type, checks, false));
+                    routes.put("/" + type, new ProbeEndpoint(node, metrics, warmingUp, type, checks, false));
                     for (var check : checks) {
                         routes.put(
-                                "/" + type + "/" + check, new ProbeEndpoint(node, metrics, type, List.of(check), true));
+                                "/" + type + "/" + check,
+                                new ProbeEndpoint(node, metrics, warmingUp, type, List.of(check), true));
                     }
                 });
         return routes;
@@ -125,7 +130,12 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         return switch (check) {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
             case SERIALIZABLE_READ -> null;
-            case LINEARIZABLE_READ -> readError == null ? null : readError.text();
+            case LINEARIZABLE_READ -> {
+                if (readError != null) {
+                    yield readError.text();
+                }
+                yield warmingUp.getAsBoolean() ? "the member is warming up" : null;
+            }
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;
         };
     }

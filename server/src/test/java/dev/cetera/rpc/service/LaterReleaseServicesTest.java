@@ -100,7 +100,7 @@ class LaterReleaseServicesTest {
 
     private String get(String path) throws Exception {
         var response = new CompletableFuture<Response>();
-        OpsRoutes.metrics(server.node, server.metrics)
+        OpsRoutes.metrics(server.node, server.metrics, () -> false)
                 .serve(new Request("GET", path, "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY), response::complete);
         return response.get(1, TimeUnit.MINUTES).body().toStringUtf8();
     }

@@ -317,6 +317,7 @@ final class Kubelet implements AutoCloseable {
                             directory.resolve(name + ".log").toFile()));
             builder.environment().clear();
             builder.environment().putAll(baseEnvironment);
+            builder.environment().put("ETCD_WARM_UP", "false");
             variables.forEach((variable, value) -> builder.environment().put(variable, rewrite(value)));
             process = builder.start();
             probe = null;

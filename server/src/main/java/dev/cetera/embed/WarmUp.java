@@ -1,0 +1,178 @@
+package dev.cetera.embed;
+
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.logs.Log;
+import dev.cetera.logs.MutedThreads;
+import dev.cetera.warmup.ScratchDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Sends a few thousand requests to a [ScratchCluster], so that the JVM has compiled the common paths before clients
+/// use them. Whatever happens to the warm-up, the real member continues, and its clients wait for at most
+/// [Limits#delay].
+///
+/// Thread-safe. One thread sends the requests. Another supervises it, and never waits for the disk or a socket.
+final class WarmUp {
+    private static final Log LOG = Log.of("embed");
+    private static final long POLL_MILLIS = 20;
+
+    /// How long a member that stops waits for the deletion of the temporary files.
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(2);
+
+    /// This many real requests within a second are a load, which needs the processors and compiles the same code.
+    private static final long LOAD_REQUESTS = 100;
+
+    /// The bounds of a warm-up.
+    ///
+    /// @param parent the directory that receives the temporary one
+    /// @param calls the number of calls after which it is complete
+    /// @param delay the longest time for which it keeps a member from serving
+    /// @param duration the longest time for which it runs
+    /// @param freeHeapBytes the part of the maximum heap that must be unused, because no budget counts its memory
+    record Limits(Path parent, long calls, Duration delay, Duration duration, long freeHeapBytes) {
+        static Limits defaults() {
+            return new Limits(
+                    Path.of(System.getProperty("java.io.tmpdir")),
+                    8_000,
+                    Duration.ofSeconds(5),
+                    Duration.ofSeconds(15),
+                    96L << 20);
+        }
+    }
+
+    private final Limits limits;
+    private final ScratchCluster.Shape shape;
+    private final BooleanSupplier clusterServes;
+    private final LongSupplier realRequests;
+    private final CompletableFuture<Void> mayServe = new CompletableFuture<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /// Why the warm-up stops early. The first reason counts.
+    private final CompletableFuture<String> stopReason = new CompletableFuture<>();
+
+    private volatile long calls;
+    private volatile @Nullable Throwable failure;
+
+    /// Creates a warm-up.
+    ///
+    /// @param clusterServes whether clients can use other members instead. From the first time that it
+    ///     returns false, this member serves
+    /// @param realRequests the number of requests that the real member has received or replicated
+    WarmUp(Limits limits, ScratchCluster.Shape shape, BooleanSupplier clusterServes, LongSupplier realRequests) {
+        this.limits = limits;
+        this.shape = shape;
+        this.clusterServes = clusterServes;
+        this.realRequests = realRequests;
+    }
+
+    /// Starts the warm-up, and returns a future that completes when the member should serve clients.
+    CompletableFuture<Void> start() {
+        if (clusterServes.getAsBoolean()) {
+            LOG.info("warming up before serving clients, for at most "
+                    + limits.delay().toSeconds() + " s");
+        } else {
+            mayServe.complete(null);
+        }
+        try {
+            Thread.ofPlatform().name("warm-up").daemon().start(this::supervise);
+        } catch (OutOfMemoryError _) { // no thread can be started
+            end();
+        }
+        return mayServe;
+    }
+
+    private void supervise() {
+        long startNanos = System.nanoTime();
+        try {
+            checkHeap();
+            if (!stopReason.isDone()) {
+                // This also starts the JDK's timer thread, which must not inherit the muting.
+                var _ = stopReason.completeOnTimeout(
+                        "its time limit has passed", limits.duration().toNanos(), TimeUnit.NANOSECONDS);
+                watch(Thread.ofPlatform().name("warm-up-client").daemon().start(this::run), startNanos);
+            }
+        } catch (InterruptedException | RuntimeException | OutOfMemoryError failed) {
+            failure = failed;
+        } finally {
+            logResult(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+            end();
+        }
+    }
+
+    private void watch(Thread client, long startNanos) throws InterruptedException {
+        long secondNanos = startNanos;
+        long requestsBefore = realRequests.getAsLong();
+        while (!client.join(Duration.ofMillis(POLL_MILLIS))) {
+            long now = System.nanoTime();
+            long requests = realRequests.getAsLong();
+            if (!mayServe.isDone() || now - secondNanos >= TimeUnit.SECONDS.toNanos(1)) {
+                secondNanos = now;
+                requestsBefore = requests;
+            } else if (requests - requestsBefore >= LOAD_REQUESTS) {
+                stop("the member is under load");
+            }
+            checkHeap();
+            if (stopReason.isDone() || now - startNanos >= limits.delay().toNanos() || !clusterServes.getAsBoolean()) {
+                mayServe.complete(null);
+            }
+        }
+    }
+
+    private void checkHeap() {
+        var runtime = Runtime.getRuntime();
+        if (HeapPlan.CURRENT.heapBytes() - runtime.totalMemory() + runtime.freeMemory() < limits.freeHeapBytes()) {
+            stop("less than " + (limits.freeHeapBytes() >> 20) + " MiB of heap is free");
+        }
+    }
+
+    private void run() {
+        try (var _ = MutedThreads.fromThisThread();
+                var directory = ScratchDirectory.in(limits.parent());
+                var cluster = new ScratchCluster(directory.path(), shape);
+                var workload = cluster.start()) {
+            while (workload.calls() < limits.calls() && !stopReason.isDone()) {
+                workload.cycle(() -> !stopReason.isDone());
+                calls = workload.calls();
+            }
+        } catch (IOException | InterruptedException | RuntimeException | Error failed) {
+            failure = failed;
+        }
+    }
+
+    private void logResult(long millis) {
+        var progress = calls + " requests in " + millis + " ms";
+        var failed = failure;
+        if (failed != null) {
+            LOG.warning("the warm-up in " + limits.parent() + " failed (" + failed
+                    + "); the only effect is slower first requests");
+        } else if (calls >= limits.calls()) {
+            LOG.info("warmed up with " + progress);
+        } else {
+            LOG.info("stopped warming up after " + progress + ": " + stopReason.getNow(""));
+        }
+    }
+
+    private void end() {
+        stop("it has ended");
+        mayServe.complete(null);
+        ended.complete(null);
+    }
+
+    /// Makes the warm-up end after its current burst of requests.
+    void stop(String reason) {
+        stopReason.complete(reason);
+    }
+
+    /// Waits a bounded time until the temporary cluster and its files are gone.
+    void awaitEnd() {
+        ended.copy()
+                .completeOnTimeout(null, CLEANUP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                .join();
+    }
+}

@@ -1,0 +1,30 @@
+package dev.cetera.logs;
+
+/// Discards what one thread logs, and what the threads that it starts log, directly or not. Loggers are shared by the
+/// whole process, so only its thread shows that a line comes from a temporary member.
+///
+/// The muting ends at [#close], because a library may keep a thread that it started meanwhile. Thread-safe.
+public final class MutedThreads implements AutoCloseable {
+    private static final InheritableThreadLocal<MutedThreads> CURRENT = new InheritableThreadLocal<>();
+
+    private volatile boolean open = true;
+
+    private MutedThreads() {}
+
+    /// Mutes the calling thread and its future descendants.
+    public static MutedThreads fromThisThread() {
+        var muted = new MutedThreads();
+        CURRENT.set(muted);
+        return muted;
+    }
+
+    static boolean includeThisThread() {
+        var muted = CURRENT.get();
+        return muted != null && muted.open;
+    }
+
+    @Override
+    public void close() {
+        open = false;
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.warmup;
+
+import org.jspecify.annotations.NullMarked;
