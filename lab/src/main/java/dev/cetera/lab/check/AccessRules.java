@@ -268,20 +268,20 @@ public final class AccessRules {
     private void checkLogin(Operation operation, AuthenticateRequest login) {
         var password = changes(new Fact.Password(login.getName(), login.getPassword()));
         if (operation.outcome() instanceof Outcome.Answered && !password.mayHold(change(operation))) {
-            throw new Violation(NAME, Transcript.line(operation) + ": that is not the password", history);
+            throw new Violation(NAME, Transcript.line(operation) + ": logged in with a wrong password", history);
         }
         if (operation.outcome() instanceof Outcome.Refused(var _, var text)
                 && (text.equals(Refusal.AUTH_FAILED.text()) || text.equals(Refusal.NO_PASSWORD_USER.text()))
                 && password.holds(change(operation))
                 && !changes(new Fact.NoPassword(login.getName())).mayHold(change(operation))) {
-            throw new Violation(NAME, Transcript.line(operation) + ": that is the password", history);
+            throw new Violation(NAME, Transcript.line(operation) + ": the correct password was rejected", history);
         }
     }
 
     private void checkRenewal(Operation operation) {
         if (operation.outcome() instanceof Outcome.Refused(var _, var text)
                 && text.equals(Refusal.INVALID_TOKEN.text())) {
-            throw new Violation(NAME, Transcript.line(operation) + ": any token will do for that", history);
+            throw new Violation(NAME, Transcript.line(operation) + ": a renewal needs no valid token", history);
         }
     }
 
@@ -302,7 +302,7 @@ public final class AccessRules {
                 && !operation.user().isEmpty()
                 && login.isPresent()
                 && changes(new Fact.Enabled()).holds(new Change(login.get().called(), operation.ended()))) {
-            throw new Violation(NAME, Transcript.line(operation) + ": only root may", history);
+            throw new Violation(NAME, Transcript.line(operation) + ": a root-only request succeeded", history);
         }
     }
 
@@ -313,7 +313,7 @@ public final class AccessRules {
             if (!AuthModel.covers(ranges, requiredPermission.range())) {
                 throw new Violation(
                         NAME,
-                        Transcript.line(operation) + ": there was no right to " + requiredPermission.use() + " "
+                        Transcript.line(operation) + ": no permission to " + requiredPermission.use() + " "
                                 + requiredPermission.range(),
                         history);
             }
@@ -327,7 +327,7 @@ public final class AccessRules {
             return AuthModel.covers(ranges, requiredPermission.range());
         });
         if (hadAllPermissions) {
-            throw new Violation(NAME, Transcript.line(operation) + ": all rights to it were there", history);
+            throw new Violation(NAME, Transcript.line(operation) + ": denied despite all permissions", history);
         }
     }
 

@@ -29,7 +29,7 @@ public final class Availability {
             if (lacksOutcome(call)) {
                 throw new Violation(
                         NAME,
-                        "nothing kept a member from answering " + Transcript.line(call),
+                        "no fault was active, but there was no response to " + Transcript.line(call),
                         new History(List.of(call), List.of(), false, history.members()));
             }
         }

@@ -53,7 +53,7 @@ public final class BackendInvariants {
         }
         return (snapshot.get(Bucket.META, MetaKey.TERM.bytes()) != null) == Feature.RAFT_META_KEYS.in(version)
                 ? Optional.empty()
-                : Optional.of("the meta key term does not suit cluster version " + version);
+                : Optional.of("the presence of meta key term is wrong for cluster version " + version);
     }
 
     private static Optional<String> compactionLeftovers(Snapshot snapshot) throws IOException {

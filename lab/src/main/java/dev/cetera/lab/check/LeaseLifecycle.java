@@ -81,7 +81,7 @@ final class LeaseLifecycle {
     /// Records the revision at which the lease ended, according to the linearization.
     void ended(Linearization.RevisionRecord end) {
         long revision = end.operation() == null ? end.revision() : 0;
-        gone.add(new Observation(end.notBefore(), end.notAfter(), revision, "its end was revision " + end.revision()));
+        gone.add(new Observation(end.notBefore(), end.notAfter(), revision, "it ended at revision " + end.revision()));
     }
 
     void alive(Operation operation) {
@@ -149,7 +149,7 @@ final class LeaseLifecycle {
                         && !mayBeRevoked(renewal, end)
                         && !mayTargetEarlierGrant(renewal, end, timeTolerance)) {
                     return new Failure(
-                            "it ended too early: " + Transcript.line(renewal.operation()) + ", and " + end.how(),
+                            "it expired before its TTL: " + Transcript.line(renewal.operation()) + ", and " + end.how(),
                             end.revision());
                 }
             }
@@ -224,7 +224,7 @@ final class LeaseLifecycle {
         for (var observation : all) {
             long due = latestExpiry(observation, timeTolerance);
             if (due != Long.MAX_VALUE && observation.earliest() > due + timeTolerance.overdueNanos()) {
-                return "it should have ended long ago: " + observation.how();
+                return "it outlived its TTL: " + observation.how();
             }
         }
         return null;

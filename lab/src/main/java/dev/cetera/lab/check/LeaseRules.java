@@ -181,7 +181,7 @@ public final class LeaseRules {
         }
         for (var kv : linearization.keysAt(linearization.revision())) {
             if (kv.getLease() != 0 && isWatched(kv.getKey())) {
-                lifecycle(kv.getLease()).alive(end, Transcript.kv(kv) + " is there in the end");
+                lifecycle(kv.getLease()).alive(end, Transcript.kv(kv) + " still exists at the end");
             }
         }
     }
@@ -203,11 +203,11 @@ public final class LeaseRules {
         switch (response) {
             case LeaseKeepAliveResponse renewed -> {
                 long requestedId = ((LeaseKeepAliveRequest) operation.request()).getID();
-                require(renewed.getID() == requestedId, operation, "that is another lease");
+                require(renewed.getID() == requestedId, operation, "wrong lease ID");
                 require(
                         renewed.getTTL() <= 0 || lifecycle(requestedId).mayBeGranted(renewed.getTTL()),
                         operation,
-                        "that time was not granted");
+                        "no grant had that TTL");
             }
             case LeaseTimeToLiveResponse left ->
                 checkTimeToLive(operation, (LeaseTimeToLiveRequest) operation.request(), left);
@@ -224,14 +224,14 @@ public final class LeaseRules {
             require(
                     unknownIds || lifecycle(id).mayExistBy(operation.ended()),
                     operation,
-                    "nobody asked for lease " + Long.toHexString(id));
+                    "no client requested lease " + Long.toHexString(id));
         }
         for (var lifecycle : leases.values()) {
             require(
                     listed.contains(lifecycle.id())
                             || lifecycle.certainlyAliveUntil(operation, timeTolerance) <= operation.ended(),
                     operation,
-                    "it lacks lease " + Long.toHexString(lifecycle.id()));
+                    "the list omits lease " + Long.toHexString(lifecycle.id()));
         }
     }
 
@@ -243,30 +243,30 @@ public final class LeaseRules {
 
     private void checkTimeToLive(
             Operation operation, LeaseTimeToLiveRequest request, LeaseTimeToLiveResponse response) {
-        require(response.getID() == request.getID(), operation, "that is another lease");
+        require(response.getID() == request.getID(), operation, "wrong lease ID");
         long until = lifecycle(request.getID()).certainlyAliveUntil(operation, timeTolerance);
         require(
                 until <= operation.ended() || response.getTTL() >= (until - operation.ended()) / SECOND - 1,
                 operation,
-                "less time is left than there must be");
+                "the remaining TTL is too low");
         if (response.getGrantedTTL() == 0) {
             require(
                     response.getTTL() == -1 && response.getKeysCount() == 0,
                     operation,
-                    "a lease that is gone has nothing");
+                    "an ended lease must have TTL -1 and no keys");
             return;
         }
         require(
                 lifecycle(request.getID()).mayBeGranted(response.getGrantedTTL()),
                 operation,
-                "that time was not granted");
+                "no grant had that TTL");
         double maxTtl = response.getGrantedTTL() * (1 + timeTolerance.clockRate())
                 + (double) timeTolerance.overdueNanos() / SECOND
                 + 1;
         require(
                 response.getTTL() <= maxTtl || response.getTTL() == TimeToLive.FOREVER_SECONDS,
                 operation,
-                "more time is left than was granted");
+                "the remaining TTL exceeds the granted TTL");
         if (request.getKeys()) {
             checkKeys(operation, request.getID(), response);
         }
@@ -274,7 +274,7 @@ public final class LeaseRules {
 
     private void checkKeys(Operation operation, long lease, LeaseTimeToLiveResponse response) {
         var reported = new HashSet<>(response.getKeysList());
-        require(reported.size() == response.getKeysCount(), operation, "a key is named twice");
+        require(reported.size() == response.getKeysCount(), operation, "a key is listed twice");
         long newest = newestBy(operation.ended());
         var after = attached(lease, newest);
         for (long revision = newest; revision >= 1; revision--) {
@@ -284,7 +284,7 @@ public final class LeaseRules {
             }
             after = before;
         }
-        throw violation(Transcript.line(operation) + ": it never had just these keys");
+        throw violation(Transcript.line(operation) + ": the lease never had exactly these keys");
     }
 
     /// Returns the newest revision that can exist at the given time. The leader supplies the keys, and may be ahead

@@ -212,7 +212,7 @@ final class LinearizabilitySearch {
             }
             if (++steps > maxSteps) {
                 return new Result.Undecided(
-                        "no order was found in " + maxSteps + " steps; the furthest way ends so: " + furthestFailure);
+                        "no order was found in " + maxSteps + " steps; deepest failure: " + furthestFailure);
             }
             var move = node.moves.get(node.next++);
             var before = callIndex.progress();
@@ -311,8 +311,8 @@ final class LinearizabilitySearch {
     private void recordMismatch(State state, Call call) {
         if (callIndex.progress() > furthest) {
             furthest = callIndex.progress();
-            furthestFailure = Transcript.line(call.operation()) + " does not fit at revision " + state.revision()
-                    + ": there it would be "
+            furthestFailure = Transcript.line(call.operation()) + " is wrong at revision " + state.revision()
+                    + ": expected "
                     + Transcript.outcome(state.apply(call.request()).outcome());
         }
     }
@@ -369,9 +369,9 @@ final class LinearizabilitySearch {
             int write = callIndex.writeOf(next);
             furthestFailure = "after revision " + state.revision() + " "
                     + (write >= 0
-                            ? Transcript.line(callIndex.call(write).operation()) + " would have to come"
-                            : "nothing can have made revision " + next)
-                    + (urgent == null ? "" : ", and before it " + Transcript.line(urgent.operation()));
+                            ? Transcript.line(callIndex.call(write).operation()) + " must be next"
+                            : "no operation can have created revision " + next)
+                    + (urgent == null ? "" : "; the earliest pending call is " + Transcript.line(urgent.operation()));
         }
     }
 

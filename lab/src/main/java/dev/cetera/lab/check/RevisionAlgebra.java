@@ -89,9 +89,9 @@ public final class RevisionAlgebra {
         if (!showsKeys(response)) {
             return;
         }
-        require(header.getRevision() >= 1, where, "the header shows no revision");
+        require(header.getRevision() >= 1, where, "the header has no revision");
         if (Requests.changed(response)) {
-            require(header.getRevision() >= 2, where, "no write has revision 1");
+            require(header.getRevision() >= 2, where, "a write cannot have revision 1");
             var other = writers.putIfAbsent(header.getRevision(), operation);
             if (other != null) {
                 throw violation(where, "another write has that revision: " + Transcript.line(other));
@@ -110,12 +110,12 @@ public final class RevisionAlgebra {
 
     private void checkHeader(String member, ResponseHeader header, String where) {
         if (header.getClusterId() != 0) {
-            require(clusterId == 0 || clusterId == header.getClusterId(), where, "that is another cluster's id");
+            require(clusterId == 0 || clusterId == header.getClusterId(), where, "the cluster ID changed");
             clusterId = header.getClusterId();
         }
         if (header.getMemberId() != 0) {
             var other = memberIds.putIfAbsent(member, header.getMemberId());
-            require(other == null || other == header.getMemberId(), where, "that is another member's id");
+            require(other == null || other == header.getMemberId(), where, "the member ID changed");
         }
     }
 
@@ -123,7 +123,7 @@ public final class RevisionAlgebra {
         switch (response) {
             case RangeResponse range -> {
                 range.getKvsList().forEach(kv -> checkKeyValue(kv, revision, where));
-                require(range.getCount() >= range.getKvsCount(), where, "more keys than it counts");
+                require(range.getCount() >= range.getKvsCount(), where, "count is below the number of keys");
             }
             case PutResponse put -> {
                 if (put.hasPrevKv()) {
@@ -156,7 +156,7 @@ public final class RevisionAlgebra {
             require(
                     valueIsHidden && withoutValue(same).equals(withoutValue(kv)),
                     where,
-                    Transcript.kv(kv) + " was shown as " + Transcript.kv(same));
+                    Transcript.kv(kv) + " was earlier returned as " + Transcript.kv(same));
         }
     }
 
@@ -168,8 +168,8 @@ public final class RevisionAlgebra {
                 && created <= modified
                 && (kv.getVersion() == 1) == (created == modified)
                 && kv.getVersion() - 1 <= modified - created;
-        require(isConsistent, where, "no key can be so: " + Transcript.kv(kv));
-        require(modified <= revision, where, "it is newer than the revision shown: " + Transcript.kv(kv));
+        require(isConsistent, where, "inconsistent revisions and version: " + Transcript.kv(kv));
+        require(modified <= revision, where, "newer than the response's revision: " + Transcript.kv(kv));
     }
 
     private static KeyValue withoutValue(KeyValue kv) {
@@ -190,7 +190,7 @@ public final class RevisionAlgebra {
         long term = 0;
         for (var timedResponse : watchStream.told()) {
             long now = timedResponse.response().getHeader().getRaftTerm();
-            require(now == 0 || now >= term, where, "the term goes back from " + term + " to " + now);
+            require(now == 0 || now >= term, where, "the term decreased from " + term + " to " + now);
             term = Math.max(term, now);
         }
     }
@@ -232,11 +232,11 @@ public final class RevisionAlgebra {
                 require(
                         header.getRevision() == 0 || header.getRevision() >= revision,
                         one.where(),
-                        "the member has shown revision " + revision + " before");
+                        "the member reported revision " + revision + " before");
                 require(
                         header.getRaftTerm() == 0 || header.getRaftTerm() >= term,
                         one.where(),
-                        "the member has shown term " + term + " before");
+                        "the member reported term " + term + " before");
             }
         }
     }

@@ -41,7 +41,7 @@ final class SerializableReads {
         for (var operation : byRevision.getOrDefault(state.revision(), List.of())) {
             var complaint = complaint(state, operation);
             if (complaint != null) {
-                return Transcript.line(operation) + ": at that revision it was " + complaint;
+                return Transcript.line(operation) + ": expected at that revision: " + complaint;
             }
         }
         return null;

@@ -143,12 +143,12 @@ public final class StrictSerializability {
     private void checkRefusal(Operation operation) {
         var expected = RequestValidity.refusal(operation.request());
         if (operation.outcome() instanceof Outcome.Answered && expected != null) {
-            throw violation(Transcript.line(operation) + ": must be refused, " + expected.text());
+            throw violation(Transcript.line(operation) + ": must be rejected with " + expected.text());
         }
         if (operation.outcome() instanceof Outcome.Refused refused
                 && expected == null
                 && VALIDATION_ERRORS.contains(refused.text())) {
-            throw violation(Transcript.line(operation) + ": there is nothing wrong with the request");
+            throw violation(Transcript.line(operation) + ": a valid request failed validation");
         }
         if (operation.outcome() instanceof Outcome.Refused refused
                 && operation.request() instanceof RangeRequest range
@@ -164,7 +164,7 @@ public final class StrictSerializability {
                 .count();
         if (newest - 1 > writers) {
             throw violation(
-                    "revision " + newest + " was seen, and only " + writers + " requests can have made revisions");
+                    "revision " + newest + " was observed, but only " + writers + " requests can have written");
         }
     }
 
@@ -178,7 +178,7 @@ public final class StrictSerializability {
             possible = range.getRevision() > 1;
         }
         if (!possible) {
-            throw violation(Transcript.line(operation) + ": that was never so");
+            throw violation(Transcript.line(operation) + ": the error's condition never held");
         }
     }
 

@@ -69,8 +69,8 @@ public final class Violation extends AssertionError {
         var lines = transcript().lines().toList();
         int skipped = Math.max(0, lines.size() - MAX_LINES);
         return super.getMessage() + "\n"
-                + (complaintOfSmallest.isEmpty() ? "" : "of the smallest history: " + complaintOfSmallest + "\n")
-                + (skipped == 0 ? "" : skipped + " lines, and then\n")
+                + (complaintOfSmallest.isEmpty() ? "" : "in the shrunk history: " + complaintOfSmallest + "\n")
+                + (skipped == 0 ? "" : skipped + " lines omitted\n")
                 + String.join("\n", lines.subList(skipped, lines.size()));
     }
 }

@@ -29,8 +29,8 @@ final class WatchAtomic {
             if (part.getFragment() && !continues) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "the response of revision " + part.getHeader().getRevision() + " came in fragments and"
-                                + " without an end");
+                        "the response of revision " + part.getHeader().getRevision() + " was fragmented, but"
+                                + " has no final fragment");
             }
         }
     }
@@ -45,7 +45,7 @@ final class WatchAtomic {
             if (arrivals.get(end).response() != previous
                     && !responses.get(previous).response().getFragment()) {
                 throw expectedWatchStream.violation(
-                        NAME, "the events of revision " + revision + " came in two responses");
+                        NAME, "the events of revision " + revision + " arrived in two responses");
             }
             end++;
         }
@@ -54,7 +54,7 @@ final class WatchAtomic {
         int wanted = expectedWatchStream.wanted(revision).size();
         if (end - first < wanted && !continues) {
             throw expectedWatchStream.violation(
-                    NAME, "of the " + wanted + " events of revision " + revision + " came " + (end - first));
+                    NAME, "revision " + revision + " has " + wanted + " events, but " + (end - first) + " arrived");
         }
     }
 }

@@ -28,11 +28,11 @@ final class WatchBookmarkable {
                 long revision = event.getKv().getModRevision();
                 if (revision <= bookmark) {
                     throw expectedWatchStream.violation(
-                            NAME, Transcript.event(event) + " came after a response of revision " + bookmark);
+                            NAME, Transcript.event(event) + " arrived after a response at revision " + bookmark);
                 }
                 if (revision > headerRevision) {
                     throw expectedWatchStream.violation(
-                            NAME, Transcript.event(event) + " came under the revision " + headerRevision);
+                            NAME, Transcript.event(event) + " is newer than header revision " + headerRevision);
                 }
                 revisions += revision >= next ? 1 : 0;
                 next = Math.max(next, revision + 1);
@@ -40,7 +40,7 @@ final class WatchBookmarkable {
             if (ExpectedWatchStream.isBookmark(response) && headerRevision < expectedWatchStream.first() - 1) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "it came to revision " + headerRevision + ", and begins with " + expectedWatchStream.first());
+                        "it reported revision " + headerRevision + ", but starts at " + expectedWatchStream.first());
             }
             if (ExpectedWatchStream.isBookmark(response)
                     || (isLastOfEvents(response) && revisions < MAX_BATCH_REVISIONS)) {
@@ -58,15 +58,15 @@ final class WatchBookmarkable {
 
     private static void checkNoneMissing(ExpectedWatchStream expectedWatchStream, long from, long bookmark) {
         if (bookmark > expectedWatchStream.linearization().revision()) {
-            throw expectedWatchStream.violation(NAME, "it came to revision " + bookmark + ", which nobody else knows");
+            throw expectedWatchStream.violation(NAME, "it reported revision " + bookmark + ", which does not exist");
         }
         for (long revision = from; revision <= bookmark; revision++) {
             var wanted = expectedWatchStream.wanted(revision);
             if (!wanted.isEmpty()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "it came to revision " + bookmark + ", and " + Transcript.event(wanted.getFirst())
-                                + " had not come");
+                        "it reported revision " + bookmark + ", and " + Transcript.event(wanted.getFirst())
+                                + " had not arrived");
             }
         }
     }

@@ -28,7 +28,7 @@ final class WatchCompaction {
 
     private static void checkCancelled(ExpectedWatchStream expectedWatchStream, long compacted, long at) {
         if (!expectedWatchStream.watchStream().told().getLast().response().getCanceled()) {
-            throw expectedWatchStream.violation(NAME, "a compaction was told of, and it goes on");
+            throw expectedWatchStream.violation(NAME, "it got a compact revision, but was not canceled");
         }
         if (expectedWatchStream.compactionsBy(at).noneMatch(compaction -> compaction.getRevision() == compacted)) {
             throw expectedWatchStream.violation(NAME, "revision " + compacted + " was never compacted");
@@ -45,7 +45,7 @@ final class WatchCompaction {
         }
         if (next >= compacted) {
             throw expectedWatchStream.violation(
-                    NAME, "it was cancelled for revision " + compacted + ", and needed only " + next + " and later");
+                    NAME, "canceled for compact revision " + compacted + ", but needed only " + next + " and later");
         }
     }
 
@@ -68,7 +68,7 @@ final class WatchCompaction {
                             .anyMatch(interval ->
                                     interval.from() <= operation.called() && watchStream.asked() <= interval.until())) {
                 throw expectedWatchStream.violation(
-                        NAME, "it was not cancelled, and its beginning was gone: " + Transcript.line(operation));
+                        NAME, "not canceled, though its start was compacted: " + Transcript.line(operation));
             }
         }
     }

@@ -22,7 +22,7 @@ final class WatchExact {
                             .chapter(arrival.revision())
                             .notBefore()) {
                 throw expectedWatchStream.violation(
-                        NAME, Transcript.event(arrival.event()) + " was told before it can have happened");
+                        NAME, Transcript.event(arrival.event()) + " arrived before it can have happened");
             }
             var complaint = checkPrevKv(expectedWatchStream, arrival, event);
             if (complaint != null) {
@@ -49,13 +49,13 @@ final class WatchExact {
                     || expectedWatchStream
                             .compactionsBy(arrival.at())
                             .anyMatch(compaction -> compaction.getRevision() >= arrival.revision());
-            return mayBeMissing ? null : "there was " + Transcript.kv(expected.getPrevKv()) + " before";
+            return mayBeMissing ? null : "expected prev_kv " + Transcript.kv(expected.getPrevKv());
         }
         if (!wantsPrevKv) {
-            return "nobody asked for what was before";
+            return "prev_kv was not requested";
         }
         return arrival.event().getPrevKv().equals(expected.getPrevKv())
                 ? null
-                : "there was " + (expected.hasPrevKv() ? Transcript.kv(expected.getPrevKv()) : "nothing") + " before";
+                : "expected prev_kv " + (expected.hasPrevKv() ? Transcript.kv(expected.getPrevKv()) : "to be absent");
     }
 }

@@ -9,13 +9,13 @@ final class WatchFiltered {
     static void check(ExpectedWatchStream expectedWatchStream) {
         for (var arrival : expectedWatchStream.arrivals()) {
             if (!expectedWatchStream.wants(arrival.event())) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " was not asked for");
+                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " was not requested");
             }
             if (arrival.revision() < expectedWatchStream.first()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        Transcript.event(arrival.event()) + " is of a revision before " + expectedWatchStream.first()
-                                + ", where it was to begin");
+                        Transcript.event(arrival.event()) + " precedes revision " + expectedWatchStream.first()
+                                + ", at which the watch starts");
             }
         }
     }

@@ -21,10 +21,10 @@ final class WatchLifecycle {
         for (int i = 0; i < responses.size(); i++) {
             var response = responses.get(i).response();
             if (response.getCreated() != (i == 0)) {
-                throw expectedWatchStream.violation(NAME, i == 0 ? "it was not created first" : "it was created twice");
+                throw expectedWatchStream.violation(NAME, i == 0 ? "no create response" : "it was created twice");
             }
             if (response.getCanceled() && i < responses.size() - 1) {
-                throw expectedWatchStream.violation(NAME, "something came after it was cancelled");
+                throw expectedWatchStream.violation(NAME, "a response followed the cancellation");
             }
         }
         checkIds(expectedWatchStream);
@@ -39,7 +39,7 @@ final class WatchLifecycle {
             if (!hasExpectedId) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "its id was " + id + ", and then " + one.response().getWatchId());
+                        "its ID changed from " + id + " to " + one.response().getWatchId());
             }
         }
     }
@@ -48,10 +48,10 @@ final class WatchLifecycle {
         var watchStream = expectedWatchStream.watchStream();
         var last = watchStream.told().getLast().response();
         if (watchStream.end() == Watch.End.CANCELED_BY_MEMBER && !last.getCanceled()) {
-            throw expectedWatchStream.violation(NAME, "it was cancelled without a word");
+            throw expectedWatchStream.violation(NAME, "it was canceled without a cancel response");
         }
         if (last.getCanceled() && (watchStream.end() == Watch.End.HISTORY || watchStream.end() == Watch.End.BROKEN)) {
-            throw expectedWatchStream.violation(NAME, "it was cancelled, and goes on");
+            throw expectedWatchStream.violation(NAME, "it continued after a cancel response");
         }
         boolean hasValidRange = !expectedWatchStream.range().isEmpty();
         boolean forNoReason = last.getCanceled()
@@ -59,10 +59,10 @@ final class WatchLifecycle {
                 && last.getCompactRevision() == 0
                 && last.getCancelReason().isEmpty();
         if (forNoReason && hasValidRange) {
-            throw expectedWatchStream.violation(NAME, "it was cancelled for no reason");
+            throw expectedWatchStream.violation(NAME, "it was canceled without a reason");
         }
         if (!hasValidRange && !last.getCanceled()) {
-            throw expectedWatchStream.violation(NAME, "it was created for a range without keys");
+            throw expectedWatchStream.violation(NAME, "it was created for an empty key range");
         }
     }
 }

@@ -11,7 +11,7 @@ final class WatchOrdered {
         for (var arrival : expectedWatchStream.arrivals()) {
             if (before != null && isOutOfOrder(expectedWatchStream, before, arrival)) {
                 throw expectedWatchStream.violation(
-                        NAME, Transcript.event(arrival.event()) + " came behind " + Transcript.event(before.event()));
+                        NAME, Transcript.event(arrival.event()) + " arrived after " + Transcript.event(before.event()));
             }
             before = arrival;
         }

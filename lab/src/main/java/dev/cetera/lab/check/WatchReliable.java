@@ -43,7 +43,7 @@ final class WatchReliable {
                 boolean inThePast = expectedWatchStream.watchStream().request().getStartRevision() != 0
                         && revision <= created.getRevision();
                 throw expectedWatchStream.violation(
-                        inThePast ? RESUMABLE : NAME, Transcript.event(wanted.getFirst()) + " did not come");
+                        inThePast ? RESUMABLE : NAME, Transcript.event(wanted.getFirst()) + " was not delivered");
             }
         }
     }

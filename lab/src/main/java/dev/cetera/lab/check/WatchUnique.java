@@ -22,7 +22,7 @@ final class WatchUnique {
         }
         for (var arrival : expectedWatchStream.arrivals()) {
             if (!known.add(change(arrival.event()))) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " came twice");
+                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " was delivered twice");
             }
         }
     }

@@ -88,7 +88,7 @@ public final class Cluster implements AutoCloseable {
     /// Registers each member's ID and name with `network`.
     public void introduce(Network network) {
         for (Member member : members) {
-            eventually(member.name() + " says who it is", () -> {
+            eventually(member.name() + " reports its member ID", () -> {
                 network.know(Long.toHexString(status(member).getHeader().getMemberId()), member.name());
                 return true;
             });
@@ -198,9 +198,8 @@ public final class Cluster implements AutoCloseable {
         });
     }
 
-    /// Waits until every running voter has applied the addition of a member. A joiner may ask any of them for the
-    /// member
-    /// list, and exits if it is not in it.
+    /// Waits until every running voter has applied the addition of a member. A joiner may fetch the member list from
+    /// any of them, and exits if it is not in it.
     public void awaitListed(Member added) {
         for (Member member : running()) {
             eventually(
@@ -309,7 +308,7 @@ public final class Cluster implements AutoCloseable {
     public StateDigest awaitSame() {
         var found = new ArrayList<StateDigest>();
         try {
-            eventually("all members hold the same", () -> {
+            eventually("all members have the same state", () -> {
                 found.clear();
                 long newest = 0;
                 for (Member member : running()) {
@@ -321,7 +320,7 @@ public final class Cluster implements AutoCloseable {
                 return StateDigest.same(found);
             });
         } catch (AssertionError e) {
-            throw new AssertionError(e.getMessage() + "; last seen of " + names(running()) + ": " + found, e);
+            throw new AssertionError(e.getMessage() + "; last digests of " + names(running()) + ": " + found, e);
         }
         return found.getFirst();
     }
@@ -343,7 +342,7 @@ public final class Cluster implements AutoCloseable {
         var text = new StringBuilder(what).append(" (").append(e.getMessage()).append(')');
         Throwable cause = e.getCause();
         if (cause instanceof StatusRuntimeException refusal) {
-            text.append(", last answer: ").append(refusal.getMessage());
+            text.append(", last error: ").append(refusal.getMessage());
         }
         for (Member member : members) {
             text.append("\n--- ").append(member.name()).append(member.alive() ? ", running" : ", ended");

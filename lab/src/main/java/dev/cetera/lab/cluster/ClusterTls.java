@@ -91,7 +91,7 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("certificates of a test do not fit", e);
+            throw new IllegalStateException("cannot load the test certificates", e);
         }
     }
 

@@ -194,7 +194,7 @@ public final class Member implements AutoCloseable {
     public void launch(Program next, String... moreFlags) throws IOException {
         Process before = process;
         if (before != null && before.isAlive()) {
-            throw new IllegalStateException(name + " runs already");
+            throw new IllegalStateException(name + " is already running");
         }
         var command = new ArrayList<>(next.command());
         command.addAll(List.of(

@@ -133,7 +133,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         String output = runForOutput(builder);
         var version = VERSION.matcher(output);
         if (!version.find()) {
-            throw new IllegalStateException(name + " --version says: " + output);
+            throw new IllegalStateException(name + " --version printed: " + output);
         }
         return version.group(1);
     }

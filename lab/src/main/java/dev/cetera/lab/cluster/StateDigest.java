@@ -42,7 +42,7 @@ public record StateDigest(long revision, String visible, long count, OptionalInt
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has it", e);
+            throw new IllegalStateException("SHA-256 is unavailable", e);
         }
     }
 

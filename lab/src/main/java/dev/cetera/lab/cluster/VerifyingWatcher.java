@@ -100,8 +100,8 @@ public final class VerifyingWatcher implements AutoCloseable {
                 problems.append(kv.getKey().toStringUtf8())
                         .append(" in version ")
                         .append(kv.getVersion());
-                problems.append(" at revision ").append(kv.getModRevision()).append(" came after revision ");
-                problems.append(seen).append(before == null ? "" : ", itself in version " + before.getVersion());
+                problems.append(" at revision ").append(kv.getModRevision()).append(" arrived after revision ");
+                problems.append(seen).append(before == null ? "" : ", previous version " + before.getVersion());
                 problems.append('\n');
             }
             seen = kv.getModRevision();
@@ -120,7 +120,7 @@ public final class VerifyingWatcher implements AutoCloseable {
 
     /// Waits for the events up to `revision`, and fails unless they match the keys that `member` stores.
     public void verify(Member member, long revision) {
-        Await.await("the watch has come to revision " + revision, Cluster.PATIENCE, () -> seen() >= revision);
+        Await.await("the watch reaches revision " + revision, Cluster.PATIENCE, () -> seen() >= revision);
         Map<ByteString, KeyValue> stored;
         try (var rawConnection = new RawConnection(member)) {
             stored = KeyReadback.of(rawConnection).all();
@@ -129,15 +129,15 @@ public final class VerifyingWatcher implements AutoCloseable {
             stored.forEach((key, kv) -> {
                 KeyValue event = newest.get(key);
                 if (event == null || event.getModRevision() != kv.getModRevision() || !event.equals(kv)) {
-                    problems.append("not seen: ")
+                    problems.append("stored: ")
                             .append(kv)
-                            .append(", but ")
+                            .append(", last event: ")
                             .append(event)
                             .append('\n');
                 }
             });
             if (!problems.isEmpty()) {
-                throw new AssertionError("the watch went wrong:\n" + problems);
+                throw new AssertionError("the watch violated its guarantees:\n" + problems);
             }
         }
     }

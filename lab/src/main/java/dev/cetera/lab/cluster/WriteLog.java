@@ -62,7 +62,7 @@ public final class WriteLog {
     /// Fails if any guarantee was violated.
     public synchronized void check() {
         if (violationCount > 0) {
-            throw new AssertionError(violationCount + " promises broken:\n" + violations);
+            throw new AssertionError(violationCount + " violations:\n" + violations);
         }
     }
 

@@ -87,7 +87,7 @@ final class Writer {
                 boolean deadlineExceeded = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
                 writeLog.failed(status.getCode() + (deadlineExceeded ? "" : " " + status.getDescription()));
             } else {
-                writeLog.broken("writer " + number + " was refused: " + status);
+                writeLog.broken("writer " + number + " got an unexpected error: " + status);
             }
             current = (current + 1) % members.size();
         }
@@ -97,7 +97,7 @@ final class Writer {
         long floor = writeLog.newestRevision();
         long seen = Writers.read(member, deadline, counterKey(0));
         if (seen < floor) {
-            writeLog.broken("writer " + number + " read at revision " + seen + " what is at least at " + floor);
+            writeLog.broken("writer " + number + " read at revision " + seen + ", expected at least " + floor);
         }
     }
 

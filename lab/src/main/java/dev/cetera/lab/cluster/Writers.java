@@ -57,7 +57,7 @@ public final class Writers implements AutoCloseable {
                 LockSupport.parkNanos(pace.pause().toNanos());
             }
         } catch (RuntimeException e) {
-            writeLog.broken("a writer ended by " + e);
+            writeLog.broken("a writer failed: " + e);
         } finally {
             writer.ended.countDown();
         }
@@ -98,7 +98,7 @@ public final class Writers implements AutoCloseable {
             }
             if (keyReadback.unexpectedKeyCount() > 0) {
                 writeLog.broken(
-                        member.name() + " holds " + keyReadback.unexpectedKeyCount() + " keys that nobody wrote");
+                        member.name() + " holds " + keyReadback.unexpectedKeyCount() + " keys that no writer put");
             }
         }
         writeLog.check();
@@ -119,7 +119,7 @@ public final class Writers implements AutoCloseable {
         long version = keyReadback.version(Writer.counterKey(counter));
         if (value != increments || version != increments) {
             writeLog.broken(member.name() + ": counter " + counter + " is " + value + " after " + version
-                    + " changes, by " + increments + " increments");
+                    + " changes, but there were " + increments + " increments");
         }
     }
 

@@ -104,7 +104,7 @@ final class ConsoleTargets {
             require(whole.text().length() <= MAX_CHARS, "the rendering exceeds its limit");
             require(!INVISIBLE.matcher(whole.text()).find(), "the rendering has invisible characters");
             var start = value.render(format, SHORT_CHARS);
-            require(whole.text().startsWith(start.text()), "a truncated rendering is no prefix of the whole");
+            require(whole.text().startsWith(start.text()), "a truncated rendering is not a prefix");
             require(start.truncated() == (whole.text().length() > SHORT_CHARS), "truncation is misreported");
         }
         if (value.formats().contains(Format.JSON) && !bytes.startsWith(KUBERNETES_MAGIC)) {
@@ -135,7 +135,7 @@ final class ConsoleTargets {
                             .equals(JsonParser.parseString(text).toString()),
                     "compacting changed the value");
         } else {
-            require(compact.equals(text) && indented.equals(text), "a text that is no JSON was changed");
+            require(compact.equals(text) && indented.equals(text), "invalid JSON was changed");
         }
         return "guessed " + Syntax.guess("key", text) + ", YAML error: " + yamlError;
     }

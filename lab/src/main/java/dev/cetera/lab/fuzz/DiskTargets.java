@@ -146,7 +146,7 @@ final class DiskTargets {
         for (var entry : replay.entries()) {
             expected++;
             if (entry.index() != expected) {
-                throw new AssertionError("entry " + entry.index() + " in the place of " + expected);
+                throw new AssertionError("entry " + entry.index() + ", expected " + expected);
             }
         }
     }
@@ -267,7 +267,7 @@ final class DiskTargets {
         again.recover(saved);
         if (!java.util.Arrays.equals(again.save(), saved)) {
             throw new AssertionError(
-                    "saved " + new String(saved, UTF_8) + " but came back as " + new String(again.save(), UTF_8));
+                    "saved " + new String(saved, UTF_8) + " but recovered " + new String(again.save(), UTF_8));
         }
         var members = new Members(store);
         members.load();

@@ -41,7 +41,7 @@ record Finding(String kind, String text) {
 
     /// Returns a finding for a hang, with the stack trace of the stuck thread.
     static Finding hang(Thread thread) {
-        var text = new StringBuilder("does not end:\n");
+        var text = new StringBuilder("hangs at:\n");
         for (var frame : thread.getStackTrace()) {
             text.append("    at ").append(frame).append('\n');
         }
@@ -51,10 +51,10 @@ record Finding(String kind, String text) {
     static Finding memory(long allocated, long allowed, int length) {
         return new Finding(
                 MEMORY,
-                "allocated " + allocated + " bytes for an input of " + length + " bytes, allowed are " + allowed);
+                "allocated " + allocated + " bytes for an input of " + length + " bytes; the limit is " + allowed);
     }
 
     static Finding slow(long millis, int length) {
-        return new Finding(SLOW, "took " + millis + " ms of processor time for an input of " + length + " bytes");
+        return new Finding(SLOW, "took " + millis + " ms of CPU time for an input of " + length + " bytes");
     }
 }

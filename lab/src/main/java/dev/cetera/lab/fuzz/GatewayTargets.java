@@ -94,7 +94,7 @@ final class GatewayTargets {
         for (var out = channel.<Object>readOutbound(); out != null; out = channel.readOutbound()) {
             if (out instanceof HttpResponse head) {
                 if (status != 0) {
-                    throw new AssertionError("answered twice");
+                    throw new AssertionError("two responses");
                 }
                 status = head.status().code();
             }
@@ -115,7 +115,7 @@ final class GatewayTargets {
     /// of plain text; paths outside the gateway get no response here.
     private static void check(String path, String body, boolean ended) {
         if (!ended) {
-            throw new AssertionError(path + " was not answered to its end: " + body);
+            throw new AssertionError(path + " got an incomplete response: " + body);
         }
         if (!body.startsWith("{")) {
             return;
@@ -125,7 +125,7 @@ final class GatewayTargets {
                 var _ = JsonParser.parseString(line);
             }
         } catch (JsonParseException malformed) {
-            throw new AssertionError(path + " was answered with what is no JSON: " + body, malformed);
+            throw new AssertionError(path + " got invalid JSON: " + body, malformed);
         }
     }
 }

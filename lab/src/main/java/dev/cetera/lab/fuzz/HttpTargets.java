@@ -207,7 +207,7 @@ final class HttpTargets {
 
         @Override
         public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
-            throw new IOException("no room");
+            throw new IOException("no disk space");
         }
 
         @Override

@@ -79,7 +79,7 @@ final class MessageTargets {
         byte[] encoded = MessageCodec.encode(message);
         if (!(MessageCodec.decode(encoded) instanceof Decoded.RaftMessage(Message again))
                 || !Arrays.equals(MessageCodec.encode(again), encoded)) {
-            throw new AssertionError(message + " does not come back");
+            throw new AssertionError(message + " changes in a round trip");
         }
         return message.getClass().getSimpleName();
     }
@@ -200,7 +200,7 @@ final class MessageTargets {
             }
             if (!whole.equals(pieces) || (failure == null) != (failureInPieces == null)) {
                 throw new AssertionError(
-                        "in one piece " + whole + " " + failure + ", in many " + pieces + " " + failureInPieces);
+                        "read at once: " + whole + " " + failure + ", in chunks: " + pieces + " " + failureInPieces);
             }
             if (failure != null) {
                 throw failure;

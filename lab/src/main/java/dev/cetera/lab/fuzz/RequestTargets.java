@@ -85,10 +85,10 @@ final class RequestTargets {
         listener.onHalfClose();
         var status = call.status;
         if (status == null) {
-            throw new AssertionError(method.getMethodDescriptor().getFullMethodName() + " was not answered");
+            throw new AssertionError(method.getMethodDescriptor().getFullMethodName() + " got no response");
         }
         if (status.getCode() == Status.Code.UNKNOWN && status.getDescription() == null) {
-            throw new AssertionError("an answer without a reason: " + status);
+            throw new AssertionError("an error without a description: " + status);
         }
         listener.onComplete();
         return method.getMethodDescriptor().getBareMethodName() + " " + status.getCode();
@@ -116,14 +116,14 @@ final class RequestTargets {
             try (var bytes = method.streamResponse(message)) {
                 bytes.readAllBytes();
             } catch (IOException failed) {
-                throw new AssertionError("an answer can't be written", failed);
+                throw new AssertionError("cannot serialize a response", failed);
             }
         }
 
         @Override
         public void close(Status end, Metadata trailers) {
             if (status != null) {
-                throw new AssertionError("answered twice: " + status + ", " + end);
+                throw new AssertionError("the call was closed twice: " + status + ", " + end);
             }
             status = end;
         }

@@ -135,7 +135,7 @@ final class StateMachineFixture implements Closeable {
         var restoredMembers = new Members(restoredV2Store);
         restoredMembers.load();
         if (!persistentMembership(restoredMembers).equals(persistentMembership(machine.members()))) {
-            throw new AssertionError(machine.members().now() + " comes back as " + restoredMembers.now());
+            throw new AssertionError(machine.members().now() + " is restored as " + restoredMembers.now());
         }
         var restored = StateMachine.open(
                         backend,
@@ -148,11 +148,11 @@ final class StateMachineFixture implements Closeable {
                         _ -> {})
                 .machine();
         if (restored.store().view().revision() != revision || !hash(restored).equals(hash)) {
-            throw new AssertionError("revision " + revision + " " + hash + " comes back as "
+            throw new AssertionError("revision " + revision + " " + hash + " is restored as "
                     + restored.store().view().revision() + " " + hash(restored));
         }
         if (!restored.leases().list().equals(machine.leases().list())) {
-            throw new AssertionError("leases " + machine.leases().list() + " come back as "
+            throw new AssertionError("leases " + machine.leases().list() + " are restored as "
                     + restored.leases().list());
         }
     }

@@ -101,7 +101,7 @@ final class StateTargets {
                 walk(view, consistent ? MAX_STEPS : MAX_STEPS_IF_CORRUPT);
             } catch (IOException refused) {
                 if (consistent) {
-                    throw new AssertionError("a file that the check finds sound can't be read", refused);
+                    throw new AssertionError("cannot read a file that passed the consistency check", refused);
                 }
             }
         }
@@ -121,11 +121,11 @@ final class StateTargets {
             }
             try (var tx = bolt.read()) {
                 if (consistent && !tx.check().isEmpty()) {
-                    throw new AssertionError("a commit to a sound file leaves " + tx.check());
+                    throw new AssertionError("a commit corrupted a consistent file: " + tx.check());
                 }
                 walk(tx, MAX_STEPS);
             }
-            return (consistent ? "sound " : "open ") + Math.min(3, names.size());
+            return (consistent ? "consistent " : "open ") + Math.min(3, names.size());
         }
     }
 
@@ -272,7 +272,7 @@ final class StateTargets {
             int hash = backend.hash();
             backend.defragment();
             if (backend.hash() != hash) {
-                throw new AssertionError("defragmentation changed what the database holds");
+                throw new AssertionError("defragmentation changed the backend's hash");
             }
             return "alarms "
                     + Math.min(2, stateMachineFixture.machine().alarms().list().size()) + ", leases "
@@ -308,7 +308,7 @@ final class StateTargets {
                     ShrinkPolicy.NEVER)) {
                 stateMachineFixture.machine().install(replacement, snapshot);
             } catch (IOException late) {
-                throw new AssertionError("accepted, but a member can't go on from it", late);
+                throw new AssertionError("the database passed validation, but cannot be installed", late);
             }
             for (var request : requests()) {
                 stateMachineFixture.applyAfter(stateMachineFixture.backend().consistentIndex(), request.toByteArray());

@@ -96,7 +96,7 @@ public final class MicroCommand implements Callable<Integer> {
             var results = new Runner(options.build(), new Table(out, jmhOutput(file))).run();
             return results.size() == chosen.size() ? 0 : 1;
         } catch (RunnerException e) {
-            throw new IOException(e.getMessage() + " (--log FILE tells more)", e);
+            throw new IOException(e.getMessage() + " (use --log FILE for details)", e);
         }
     }
 
@@ -119,7 +119,7 @@ public final class MicroCommand implements Callable<Integer> {
                                     .anyMatch(pattern -> pattern.matcher(name).find()))
                     .toList();
             if (chosen.isEmpty()) {
-                throw usageError(String.join(" ", regexes) + ": expected a part of one of those that --list names");
+                throw usageError(String.join(" ", regexes) + ": matches no benchmark; see --list");
             }
             return chosen;
         } catch (PatternSyntaxException e) {

@@ -138,7 +138,7 @@ public final class State {
                 hasLease(revoke.getID())
                         ? new Step(endLease(revoke.getID()), new Done<>(LeaseRevokeResponse.getDefaultInstance()))
                         : refused(Refusal.LEASE_NOT_FOUND);
-            default -> throw new IllegalArgumentException("the model knows no " + request.getClass());
+            default -> throw new IllegalArgumentException("the model does not support " + request.getClass());
         };
     }
 

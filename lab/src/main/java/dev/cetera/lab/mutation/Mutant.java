@@ -80,7 +80,7 @@ final class Mutant {
         try {
             return Files.readString(root().resolve(file));
         } catch (IOException failed) {
-            throw new MutationException("can't read " + file + ": " + failed.getMessage(), failed);
+            throw new MutationException("cannot read " + file + ": " + failed.getMessage(), failed);
         }
     }
 
@@ -194,7 +194,7 @@ final class Mutant {
     private static Map<String, byte[]> compile(Map<String, String> sources) {
         var compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
-            throw new MutationException("a JDK is needed, this is a runtime without a compiler");
+            throw new MutationException("this runtime has no compiler; a JDK is required");
         }
         var messages = new StringWriter();
         var options = List.of("-proc:none", "-nowarn", "-implicit:none", "-cp", System.getProperty("java.class.path"));
@@ -205,7 +205,7 @@ final class Mutant {
         try {
             var memory = new Memory(standard);
             if (!compiler.getTask(messages, memory, null, options, null, units).call()) {
-                throw new MutationException("the changed source can't be compiled:\n" + messages);
+                throw new MutationException("cannot compile the mutated source:\n" + messages);
             }
             return memory.classes();
         } finally {

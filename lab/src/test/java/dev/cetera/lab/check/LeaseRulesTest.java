@@ -235,7 +235,7 @@ class LeaseRulesTest {
         var tooEarly = CorruptedHistory.operation(history, CorruptedHistory.at(refused, before, before + 1));
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> Checks.checkOnce(tooEarly, STRICT))
-                .withMessageContaining("it should have ended long ago");
+                .withMessageContaining("it outlived its TTL");
     }
 
     @Test

@@ -51,7 +51,7 @@ class MicroCommandTest {
     @Test
     void whatNoBenchIsCalledIsRefused() {
         assertThat(run("Nonsense")).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(err.toString()).startsWith("Nonsense: expected a part of one of those that --list names");
+        assertThat(err.toString()).startsWith("Nonsense: matches no benchmark; see --list");
         assertThat(run("[")).isEqualTo(CommandLine.ExitCode.USAGE);
     }
 
