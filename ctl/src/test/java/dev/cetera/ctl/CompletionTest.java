@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class CompletionTest {
     private final Completion completion = new Completion(Commands.ROOT);
 
-    /// What bash offers for the last word of a line that it has taken apart.
+    /// Returns bash's completions for the last word of a line that is already split into words.
     private String offered(String... words) throws IOException {
         var quoted = Stream.of(words).map(word -> "'" + word + "'").collect(Collectors.joining(" "));
         var bash = new ProcessBuilder("bash", "--norc", "-s")

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What can be said without a cluster.
+/// Parsing, help and error reporting, which need no cluster.
 class CtlTest {
     @Test
     void theVersionIsThatOfTheEtcdctlItIsLike() {
@@ -83,7 +83,7 @@ class CtlTest {
         fails(2, "etcdclient: no available endpoints", "get", "a", "--endpoints=");
     }
 
-    /// As scripts make one that put a comma behind each endpoint.
+    /// Scripts often append a comma to each endpoint.
     @Test
     void behindTheLastCommaThereIsNoEndpoint() throws IOException {
         var closed = closedPort();

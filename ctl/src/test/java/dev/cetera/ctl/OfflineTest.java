@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Commands on files of members that don't run.
+/// The commands that work on the files of stopped members.
 class OfflineTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -67,7 +67,7 @@ class OfflineTest {
         return directory.resolve(name).toString();
     }
 
-    /// A database with so many keys, of which the first ones are gone again.
+    /// Writes a backend with the given number of keys, and then purges the first ones to leave free pages.
     private Path database(String member, int keys, int gone) throws IOException {
         var path = Files.createDirectories(snap(member)).resolve("db");
         try (var backend = Backend.open(Disk.real(), path)) {
@@ -89,7 +89,7 @@ class OfflineTest {
         return path;
     }
 
-    /// Every pair as `key=value @ created, modified`.
+    /// Returns each key-value as `key=value @ createRevision, modRevision`.
     private List<String> pairs(Path database) throws IOException {
         var found = new ArrayList<String>();
         try (var backend = Backend.open(Disk.real(), database)) {
@@ -102,7 +102,7 @@ class OfflineTest {
         return found;
     }
 
-    // ---- defrag ----
+    // Defrag
 
     @Test
     void aDatabaseThatNobodyUsesIsWrittenAnewWithoutItsFreePages() throws IOException {
@@ -124,7 +124,7 @@ class OfflineTest {
         assertThat(directory.resolve("nosuch")).doesNotExist();
     }
 
-    // ---- checksums ----
+    // Checksums
 
     /// A backend with checksums, as a member leaves it, and with one value at revision 2.
     private Path indexedDatabase(String member) throws IOException {
@@ -197,7 +197,7 @@ class OfflineTest {
         }
     }
 
-    // ---- migrate ----
+    // Migrate
 
     private static byte[] set(String path, String value) {
         return Request.newBuilder()
@@ -218,7 +218,7 @@ class OfflineTest {
                 .toByteArray();
     }
 
-    /// A log with these entries; the last one is not committed.
+    /// Writes a WAL with these entries; the last one is not committed.
     private void log(String member, byte[]... entries) throws IOException {
         Files.createDirectories(snap(member));
         var wal = snap(member).resolveSibling("wal");
@@ -313,7 +313,7 @@ class OfflineTest {
     void aProgramMayMakeThePairs() throws IOException {
         log("m", set("/a", "1"), set("/late", "5"));
         var program = directory.resolve("transformer");
-        // Whatever it is told: one pair, {key: "k", mod_revision: 9}.
+        // Saves its input, and always writes one key-value: {key: "k", mod_revision: 9}.
         Files.writeString(program, """
                 #!/bin/sh
                 cat > "$0.told"
@@ -356,7 +356,7 @@ class OfflineTest {
         assertThat(pairs(snap("m").resolve("db"))).isEmpty();
     }
 
-    // ---- snapshot restore and status ----
+    // Snapshot restore and status
 
     private Path snapshot(int extra) throws IOException, NoSuchAlgorithmException {
         var content = Files.readAllBytes(database("old", 10, 0));

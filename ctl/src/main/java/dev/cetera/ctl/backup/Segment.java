@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param header null if the header is damaged
 /// @param problem damage that is detectable without reading the records; null if there is none
 /// @param archived whether this is the body of an archive's log object. Its `header` may then be derived from a
-/// listing,
-///     with only the chain and the revisions.
+///     listing, with only the chain and the revisions.
 public record Segment(
         Path path,
         long baseRevision,

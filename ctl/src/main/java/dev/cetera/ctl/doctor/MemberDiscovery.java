@@ -12,8 +12,7 @@ import java.util.stream.Collectors;
 
 /// Finds the members of a cluster from the given endpoints, and reports those that cannot be reached. A member is
 /// identified by the ID in its responses, so a given endpoint can replace an advertised URL that does not work from
-/// this
-/// host. Confined to one thread.
+/// this host. Confined to one thread.
 record MemberDiscovery(ClusterClient client, Findings findings) {
     /// The discovered members.
     ///

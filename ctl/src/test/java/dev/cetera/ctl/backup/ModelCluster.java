@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The history of an imagined cluster, in which revision N happens at second N, and the means to back it up.
+/// A model of a cluster's history, in which revision N happens at second N, with helpers to back it up.
 public final class ModelCluster {
     public static final long ID = 0xc1;
     private static final Path DB = Path.of("/db");

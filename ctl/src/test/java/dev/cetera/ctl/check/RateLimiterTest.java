@@ -22,7 +22,7 @@ class RateLimiterTest {
     void whoComesLateMakesUpForNoMoreThanTheBacklog() {
         var rateLimiter = new RateLimiter(10, 2, 0, 60 * SECOND);
         assertThat(rateLimiter.next(0)).hasValue(0);
-        // Ten were missed in the second that nobody came.
+        // Ten writes were missed during a pause of one second.
         assertThat(rateLimiter.next(SECOND)).hasValue(8 * SECOND / 10);
         assertThat(rateLimiter.next(SECOND)).hasValue(9 * SECOND / 10);
         assertThat(rateLimiter.next(SECOND)).isEqualTo(OptionalLong.of(SECOND));

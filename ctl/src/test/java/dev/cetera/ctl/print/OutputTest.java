@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class OutputTest {
-    /// Or the memory would have to hold it several times.
+    /// Encoding the whole line at once would keep several copies of it in the heap.
     @Test
     void aLongLineIsNeverEncodedAsAWhole() {
         int length = 1 << 20;

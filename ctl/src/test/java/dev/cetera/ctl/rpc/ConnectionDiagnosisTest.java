@@ -24,7 +24,7 @@ class ConnectionDiagnosisTest {
         return new Target.Encryption(null, null, null, null, tlsMode, Target.Checks.ALL);
     }
 
-    /// What is said of one that answers this to whatever comes first.
+    /// Returns the diagnosis of a server that replies to any input with the given bytes.
     private static Optional<String> answering(byte[] answer, Target.TlsMode tlsMode) throws Exception {
         return answering(answer, "", tlsMode);
     }
@@ -52,7 +52,7 @@ class ConnectionDiagnosisTest {
         assertThat(answering(SETTINGS, "http://", Target.TlsMode.UNLESS_HTTP)).isEmpty();
     }
 
-    /// As when no name server answers.
+    /// A DNS lookup blocks like this while the name servers are down.
     @Test
     void whatTakesTooLongIsNotWaitedFor() {
         var answer = new Semaphore(0);

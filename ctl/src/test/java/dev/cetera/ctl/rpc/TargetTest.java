@@ -11,19 +11,19 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/// How endpoints are spoken to.
+/// The choice between TLS and cleartext for an endpoint.
 class TargetTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
-    /// How HTTP/2 begins, and a handshake.
+    /// The first bytes of the HTTP/2 preface and of a TLS handshake.
     private static final int CLEARTEXT = 'P';
 
     private static final int TLS = 22;
 
-    /// The first byte that an endpoint gets, where TLS is wanted.
+    /// Returns the first byte that an endpoint receives when TLS is configured.
     ///
     /// @param connect returns what closes the connection
-    @SuppressWarnings("NullAway") // it doesn't see in a class file that a nested type may be null
+    @SuppressWarnings("NullAway") // it misses @Nullable on a nested type in a class file
     private static int first(String scheme, Function<Target, Runnable> connect) throws IOException {
         var encryption = new Target.Encryption(null, null, null, null, Target.TlsMode.UNLESS_HTTP, Target.Checks.ALL);
         try (var member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

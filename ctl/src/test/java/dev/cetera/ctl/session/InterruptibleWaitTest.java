@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 
 class InterruptibleWaitTest {
-    /// Or the place in a queue would not be given back.
+    /// A pending interrupt would abort the cleanup that removes a waiter's key from a lock or an election.
     @Test
     void whatInterruptsAStepInterruptsNothingAfterIt() {
         assertThatThrownBy(() -> InterruptibleWait.interruptibly(() -> {

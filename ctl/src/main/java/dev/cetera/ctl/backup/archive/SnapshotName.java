@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /// The name of a snapshot object.
 ///
 /// @param fingerprint of the users, roles and recipients, so that a recorder notices a change without reading the
-/// object
+///     object
 record SnapshotName(int chain, long revision, Instant time, long fingerprint, boolean encrypted) {
     static final String PREFIX = "snapshot-";
 

@@ -58,8 +58,7 @@ record S3Bucket(S3Client client, String name) {
     }
 
     /// As [#call], for a request with a body. A store that refuses a large one may reset the connection, which loses
-    /// its
-    /// response. The start of a multipart upload needs the same bucket and permission, and then gives the reason.
+    /// its response. The start of a multipart upload needs the same bucket and permission, and then gives the reason.
     <T> T upload(String key, long bytes, Function<S3Client, T> request) throws IOException {
         try {
             return call(key, bytes, request);

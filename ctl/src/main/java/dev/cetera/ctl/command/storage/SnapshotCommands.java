@@ -138,8 +138,8 @@ public final class SnapshotCommands {
         return version;
     }
 
-    /// However long a snapshot takes, it has no limit but one that was meant for it: the variable of the
-    /// environment is for short commands.
+    /// Returns the maintenance client. A snapshot has a timeout only if `--command-timeout` is on the command line,
+    /// because the environment variable is meant for short commands.
     private static Maintenance maintenance(Session session) throws CommandException, IOException {
         var maintenance = session.connected().maintenance();
         var limit = session.timeout();

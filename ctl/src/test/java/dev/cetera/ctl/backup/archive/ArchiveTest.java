@@ -258,7 +258,7 @@ final class ArchiveTest {
         var disk = new FakeDisk(1);
         try (var first = new Active(store, disk).log(3).upload().snapshot(3);
                 var second = new Active()) {
-            // The first has met another cluster, and both give a new chain the same number.
+            // The first recorder has seen another cluster ID, and both give a new chain the same number.
             first.writer.endChain(Gap.OTHER_CLUSTER);
             first.log(2);
             second.writer.endChain(Gap.COMPACTED);
