@@ -75,8 +75,8 @@ final class ProxyProgram {
     static TcpProxy gateway(Outcome.Proxy command, EventLoops eventLoops) throws IOException {
         var flags = command.settings();
         var listen = listenAddress(command);
-        var identity = new Config.Tls("", "", "", flags.get(ProxySetting.TRUSTED_CA_FILE), "", false, false);
-        if (flags.isSet(ProxySetting.TRUSTED_CA_FILE)
+        var identity = new Config.Tls("", "", "", flags.get(ProxySetting.GATEWAY_TRUSTED_CA_FILE), "", false, false);
+        if (flags.isSet(ProxySetting.GATEWAY_TRUSTED_CA_FILE)
                 && flags.get(ProxySetting.DISCOVERY_SRV).isEmpty()) {
             LOG.warning(
                     "--trusted-ca-file verifies only the targets of --discovery-srv; clients must verify the members");

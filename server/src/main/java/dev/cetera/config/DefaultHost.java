@@ -26,9 +26,9 @@ final class DefaultHost {
         var listenPeer = flags.get(MemberSetting.LISTEN_PEER_URLS);
         var listenClient = flags.get(MemberSetting.LISTEN_CLIENT_URLS);
         boolean peer = listensEverywhere(listenPeer)
-                && isDefault(flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS), ServerFlags.DEFAULT_PEER_URL);
+                && isDefault(flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS), MemberSetting.DEFAULT_PEER_URL);
         boolean client = listensEverywhere(listenClient)
-                && isDefault(flags.get(MemberSetting.ADVERTISE_CLIENT_URLS), ServerFlags.DEFAULT_CLIENT_URL);
+                && isDefault(flags.get(MemberSetting.ADVERTISE_CLIENT_URLS), MemberSetting.DEFAULT_CLIENT_URL);
         var host = peer || client ? defaultRouteHost() : null;
         if (host != null) {
             var text = "advertising using detected default host " + GoStrconv.quote(host);
@@ -47,7 +47,7 @@ final class DefaultHost {
             defaultToHttps(flags, MemberSetting.LISTEN_CLIENT_URLS, MemberSetting.ADVERTISE_CLIENT_URLS);
         }
         if ((!name.equals("default") || (clusterCa && !flags.isSet(MemberSetting.INITIAL_CLUSTER)))
-                && flags.get(MemberSetting.INITIAL_CLUSTER).equals(ServerFlags.DEFAULT_INITIAL_CLUSTER)) {
+                && flags.get(MemberSetting.INITIAL_CLUSTER).equals(MemberSetting.DEFAULT_INITIAL_CLUSTER)) {
             var itself = flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS).stream()
                     .map(url -> name + "=" + url)
                     .collect(Collectors.joining(","));

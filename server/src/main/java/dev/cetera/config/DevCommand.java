@@ -10,26 +10,22 @@ final class DevCommand {
 
     private static final int MAX_MEMBERS = 9;
     private static final int MAX_PORT = 65_535;
-    private static final Setting<Long> MEMBERS = Setting.signed("members");
-    private static final Setting<Long> PORT = Setting.signed("port");
-    private static final Setting<String> DATA_DIR = Setting.text("data-dir");
-    private static final Setting<Boolean> TLS = Setting.bool("tls");
 
-    private static final List<FlagSpec> FLAGS = List.of(
-            flag(MEMBERS, "3", "Number of members, from 1 to " + MAX_MEMBERS + "."),
-            flag(PORT, "2379", "First port. Each member takes the next two, for clients and for peers."),
-            flag(DATA_DIR, "", "Directory that keeps the data and logs; a temporary one if empty."),
-            flag(TLS, "false", "Use mutual TLS, with a cluster CA file and a client certificate in that directory."));
+    private static final FlagGroup FLAGS = new FlagGroup();
+    private static final Setting<Long> MEMBERS =
+            FLAGS.signed("members", "3", "Number of members, from 1 to " + MAX_MEMBERS + ".");
+    private static final Setting<Long> PORT =
+            FLAGS.signed("port", "2379", "First port. Each member takes the next two, for clients and for peers.");
+    private static final Setting<String> DATA_DIR =
+            FLAGS.text("data-dir", "", "Directory that keeps the data and logs; a temporary one if empty.");
+    private static final Setting<Boolean> TLS = FLAGS.bool(
+            "tls", "false", "Use mutual TLS, with a cluster CA file and a client certificate in that directory.");
 
     private DevCommand() {}
 
-    private static FlagSpec flag(Setting<?> setting, String fallback, String help) {
-        return FlagSpec.flag(setting, fallback, FlagSpec.Support.SERVED, help);
-    }
-
     /// Parses the arguments after the command's name.
     static Outcome read(List<String> args) {
-        var flags = new Flags(FLAGS);
+        var flags = new Flags(FLAGS.flags());
         try {
             flags.parse(args);
             long members = flags.get(MEMBERS);
@@ -53,7 +49,7 @@ final class DevCommand {
                            Start a cluster with --autopilot on 127.0.0.1, for trying Cetera.
 
                     """);
-            FLAGS.forEach(flag -> ServerFlags.help(flag, out));
+            FLAGS.flags().forEach(flag -> ServerFlags.help(flag, out));
             return new Outcome.Print(out.toString(), "");
         } catch (Flags.BadFlag bad) {
             return new Outcome.Fatal("etcdmain", bad.getMessage() + ". See 'cetera dev --help'.", 1, List.of());

@@ -46,14 +46,6 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         return new FlagSpec(name, kind, fallback, List.of(), support, help);
     }
 
-    static FlagSpec flag(Setting<?> setting, String fallback, Support support, String help) {
-        return flag(setting.name(), setting.kind(), fallback, support, help);
-    }
-
-    static FlagSpec choice(Setting<String> setting, String fallback, Support support, String help, String... choices) {
-        return new FlagSpec(setting.name(), setting.kind(), fallback, List.of(choices), support, help);
-    }
-
     boolean isSupported() {
         return serving != Support.REFUSED;
     }

@@ -33,7 +33,7 @@ public enum ProxyCommand {
     }
 
     List<FlagSpec> flags() {
-        return this == GATEWAY ? ProxyFlags.gateway() : ProxyFlags.grpcProxy();
+        return (this == GATEWAY ? ProxySetting.GATEWAY : ProxySetting.GRPC_PROXY).flags();
     }
 
     /// Parses the command's arguments.

@@ -1,11 +1,7 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.RETIRED;
-import static dev.cetera.config.FlagSpec.Kind.STRING;
-import static dev.cetera.config.FlagSpec.Support.REFUSED;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
-import static dev.cetera.config.FlagSpec.Support.SETTING;
-import static dev.cetera.config.FlagSpec.choice;
 import static dev.cetera.config.FlagSpec.flag;
 
 import dev.cetera.config.FlagSpec.Support;
@@ -15,16 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The flag table: names, types, defaults, support status and descriptions. `--help` and `docs/flags.md` are generated
+/// The member's flag table, assembled from the groups of [MemberSetting]. `--help` and `docs/flags.md` are generated
 /// from it. Immutable.
-///
-/// To add a flag, add a constant to [MemberSetting] and a row with [Support#SETTING], here or in the class of its area,
-/// and read its value with [Settings#get]. Only a flag that no code reads has its name and type in the row.
 final class ServerFlags {
-    static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
-    static final String DEFAULT_PEER_URL = "http://localhost:2380";
-    static final String DEFAULT_CLIENT_URL = "http://localhost:2379";
-
     static final String USAGE = """
             usage: cetera [flags]
                    Start a member.
@@ -113,20 +102,20 @@ final class ServerFlags {
 
     private static Map<String, List<FlagSpec>> groups() {
         var groups = new LinkedHashMap<String, List<FlagSpec>>();
-        groups.put("member", member());
-        groups.put("clustering", clustering());
-        groups.put("network", NetworkFlags.network());
-        groups.put("storage", StorageFlags.storage());
-        groups.put("discovery", DiscoveryFlags.discovery());
-        groups.put("proxy", V2ProxyFlags.proxy());
-        groups.put("security", SecurityFlags.security());
-        groups.put("logging", MonitoringFlags.logging());
-        groups.put("unsafe", StorageFlags.unsafe());
-        groups.put("profiling", MonitoringFlags.profiling());
-        groups.put("tracing", MonitoringFlags.tracing());
-        groups.put("usage", MonitoringFlags.usage());
-        groups.put("auth", SecurityFlags.auth());
-        groups.put("experimental", experimental());
+        groups.put("member", MemberSetting.MEMBER.flags());
+        groups.put("clustering", MemberSetting.CLUSTERING.flags());
+        groups.put("network", MemberSetting.NETWORK.flags());
+        groups.put("storage", MemberSetting.STORAGE.flags());
+        groups.put("discovery", MemberSetting.V3_DISCOVERY.flags());
+        groups.put("proxy", MemberSetting.V2_PROXY.flags());
+        groups.put("security", MemberSetting.SECURITY.flags());
+        groups.put("logging", MemberSetting.LOGGING.flags());
+        groups.put("unsafe", MemberSetting.UNSAFE.flags());
+        groups.put("profiling", MemberSetting.PROFILING.flags());
+        groups.put("tracing", MemberSetting.TRACING.flags());
+        groups.put("usage", MemberSetting.USAGE.flags());
+        groups.put("auth", MemberSetting.AUTH.flags());
+        groups.put("experimental", MemberSetting.EXPERIMENTAL.flags());
         groups.put(
                 "renamed",
                 OldNames.flags(groups.values().stream().flatMap(List::stream).toList()));
@@ -136,14 +125,7 @@ final class ServerFlags {
 
     /// Flags that the usage text describes, and obsolete flags.
     private static List<FlagSpec> hidden() {
-        var hidden = new ArrayList<FlagSpec>();
-        hidden.add(flag(
-                MemberSetting.CONFIG_FILE,
-                "",
-                SERVED,
-                "Path to a YAML or JSON configuration file. All other flags and variables are ignored."));
-        hidden.add(flag(
-                MemberSetting.VERSION, "false", SERVED, "Print the version of the initial cluster release and exit."));
+        var hidden = new ArrayList<>(MemberSetting.GENERAL.flags());
         for (var name : List.of(
                 "cluster-active-size",
                 "cluster-remove-delay",
@@ -163,241 +145,5 @@ final class ServerFlags {
             hidden.add(flag(name, RETIRED, "", SERVED, "Obsolete. Has no effect."));
         }
         return List.copyOf(hidden);
-    }
-
-    private static List<FlagSpec> member() {
-        return List.of(
-                flag(
-                        MemberSetting.NAME,
-                        "default",
-                        SERVED,
-                        "Human-readable name of this member, unique in its cluster."),
-                flag(MemberSetting.DATA_DIR, "", SERVED, "Path to the data directory."),
-                flag(
-                        MemberSetting.WAL_DIR,
-                        "",
-                        SERVED,
-                        "Path to a dedicated WAL directory, instead of the one in the data directory."),
-                flag(
-                        MemberSetting.SNAPSHOT_COUNT,
-                        "100000",
-                        SERVED,
-                        "Number of applied entries between two snapshots; the default is 10000 from release 3.6."),
-                flag(
-                        MemberSetting.HEARTBEAT_INTERVAL,
-                        "100",
-                        SERVED,
-                        "Interval between the leader's heartbeats, in milliseconds."),
-                flag(
-                        MemberSetting.ELECTION_TIMEOUT,
-                        "1000",
-                        SERVED,
-                        "Time without a heartbeat before an election starts, in milliseconds."),
-                flag(
-                        MemberSetting.PRE_VOTE,
-                        "false",
-                        SERVED,
-                        "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader; on by default from release 3.5."),
-                flag(
-                        MemberSetting.INITIAL_ELECTION_TICK_ADVANCE,
-                        "true",
-                        SERVED,
-                        "Fast-forward election ticks at startup to shorten the first election timeout."),
-                flag(
-                        MemberSetting.LISTEN_PEER_URLS,
-                        DEFAULT_PEER_URL,
-                        SERVED,
-                        "Comma-separated URLs to listen on for peer traffic."),
-                flag(
-                        MemberSetting.LISTEN_CLIENT_URLS,
-                        DEFAULT_CLIENT_URL,
-                        SERVED,
-                        "Comma-separated URLs to listen on for client traffic."),
-                flag(
-                        MemberSetting.MAX_SNAPSHOTS,
-                        "5",
-                        SERVED,
-                        "Maximum number of snapshot files to retain; 0 retains all."),
-                flag(MemberSetting.MAX_WALS, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
-                flag(
-                        MemberSetting.CATCH_UP_WAL_BYTES,
-                        "0",
-                        SETTING,
-                        "Disk space beyond --max-wals for members that catch up; 0 selects the default (Cetera only)."),
-                flag(
-                        MemberSetting.WARM_UP,
-                        "true",
-                        SETTING,
-                        "Compile the request paths at startup, with load on a temporary store (Cetera only)."),
-                flag(
-                        MemberSetting.CORS,
-                        "",
-                        SERVED,
-                        "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4."),
-                flag(
-                        MemberSetting.HOST_WHITELIST,
-                        "*",
-                        SERVED,
-                        "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4)."),
-                flag(
-                        MemberSetting.QUOTA_BACKEND_BYTES,
-                        "0",
-                        SERVED,
-                        "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit."),
-                flag(
-                        MemberSetting.ONLINE_DEFRAG,
-                        "true",
-                        SERVED,
-                        "Shrink the backend file gradually while serving, when much of it is free (Cetera only)."),
-                flag(
-                        MemberSetting.MAX_TXN_OPS,
-                        "128",
-                        SERVED,
-                        "Maximum number of operations in one branch of a transaction."),
-                flag(MemberSetting.MAX_REQUEST_BYTES, "1572864", SERVED, "Maximum size of a write request, in bytes."),
-                flag(
-                        MemberSetting.GRPC_KEEPALIVE_MIN_TIME,
-                        "5s",
-                        SERVED,
-                        "Minimum interval between client pings; 0 means 5 minutes."),
-                flag(
-                        MemberSetting.GRPC_KEEPALIVE_INTERVAL,
-                        "2h0m0s",
-                        SERVED,
-                        "Interval between server pings; 0 disables them."),
-                flag(
-                        MemberSetting.GRPC_KEEPALIVE_TIMEOUT,
-                        "20s",
-                        SERVED,
-                        "Time to wait for a ping response before closing the connection; 0 disables pings."));
-    }
-
-    private static List<FlagSpec> clustering() {
-        return List.of(
-                flag(
-                        MemberSetting.INITIAL_ADVERTISE_PEER_URLS,
-                        DEFAULT_PEER_URL,
-                        SERVED,
-                        "Comma-separated peer URLs of this member to advertise to the cluster."),
-                flag(
-                        MemberSetting.ADVERTISE_CLIENT_URLS,
-                        DEFAULT_CLIENT_URL,
-                        SERVED,
-                        "Comma-separated client URLs of this member to advertise to clients."),
-                flag(
-                        MemberSetting.INITIAL_CLUSTER,
-                        DEFAULT_INITIAL_CLUSTER,
-                        SERVED,
-                        "Members of the initial cluster, as comma-separated name=peer-URL pairs."),
-                choice(
-                        MemberSetting.INITIAL_CLUSTER_STATE,
-                        "new",
-                        SERVED,
-                        "Whether to bootstrap a new cluster or join an existing one",
-                        "new",
-                        "existing"),
-                flag(
-                        MemberSetting.INITIAL_CLUSTER_TOKEN,
-                        "etcd-cluster",
-                        SERVED,
-                        "Token that makes the cluster ID unique at bootstrap."),
-                choice(
-                        MemberSetting.INITIAL_CLUSTER_RELEASE,
-                        "3.3",
-                        SETTING,
-                        "etcd release of a new cluster, ignored when the member has data or joins a cluster",
-                        "3.3",
-                        "3.4",
-                        "3.5",
-                        "3.6",
-                        "3.7",
-                        "latest"),
-                choice(
-                        MemberSetting.AUTO_UPGRADE_RELEASE,
-                        "off",
-                        SETTING,
-                        "Release to which the cluster version rises once every member has this setting or runs that etcd",
-                        "off",
-                        "3.4",
-                        "3.5",
-                        "3.6",
-                        "3.7",
-                        "latest"),
-                flag(
-                        MemberSetting.MAX_LEARNERS,
-                        "1",
-                        SETTING,
-                        "Maximum number of learners, from cluster version 3.6 on. Must be equal on all members."),
-                flag(
-                        MemberSetting.DOWNGRADE_CHECK_TIME,
-                        "5s",
-                        SETTING,
-                        "Interval at which the leader checks whether a downgrade is complete; 0 disables the check."),
-                flag(MemberSetting.DISCOVERY, "", SETTING, "Discovery URL used to bootstrap the cluster."),
-                choice(
-                        MemberSetting.DISCOVERY_FALLBACK,
-                        "proxy",
-                        SETTING,
-                        "Action when the cluster of the discovery URL is full",
-                        "proxy",
-                        "exit"),
-                flag(MemberSetting.DISCOVERY_PROXY, "", SETTING, "HTTP proxy for requests to the discovery service."),
-                flag(
-                        MemberSetting.DISCOVERY_SRV,
-                        "",
-                        SETTING,
-                        "DNS domain whose SRV records are used to bootstrap the cluster."),
-                flag(
-                        MemberSetting.STRICT_RECONFIG_CHECK,
-                        "true",
-                        SERVED,
-                        "Reject membership changes that would cause quorum loss."),
-                flag(
-                        MemberSetting.STRICT_JOIN_CHECK,
-                        "false",
-                        SETTING,
-                        "Refuse to join with an empty data directory under the ID of a member that has run before."),
-                flag(
-                        MemberSetting.AUTOPILOT,
-                        "false",
-                        SETTING,
-                        "Join, replace and promote members, and stay below the quota, automatically (Cetera only)."),
-                flag(
-                        MemberSetting.JOIN,
-                        "",
-                        SETTING,
-                        "Comma-separated peer URLs of the cluster to join. Needs --autopilot; ignored when the member has data."),
-                flag(
-                        MemberSetting.JOIN_USER,
-                        "",
-                        SETTING,
-                        "User with the role root, to join a cluster with authentication but without peer certificates."),
-                flag(MemberSetting.JOIN_PASSWORD, "", SETTING, "Password of --join-user."),
-                flag(
-                        MemberSetting.ENABLE_V2,
-                        "true",
-                        SETTING,
-                        "Serve the v2 API. The default is false at releases 3.4 and 3.5; from 3.6 on there is no v2 API."),
-                flag(
-                        MemberSetting.AUTO_COMPACTION_RETENTION,
-                        "0",
-                        SERVED,
-                        "History to keep: hours (24), a duration (90m) or, in revision mode, revisions; 0 keeps all."),
-                flag(
-                        MemberSetting.AUTO_COMPACTION_MODE,
-                        "periodic",
-                        SERVED,
-                        "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions."));
-    }
-
-    private static List<FlagSpec> experimental() {
-        var flags = new ArrayList<>(FeatureGate.flags());
-        flags.add(flag(
-                "experimental-enable-v2v3",
-                STRING,
-                "",
-                REFUSED,
-                "Key prefix under which the v2 API is served from the v3 store."));
-        return List.copyOf(flags);
     }
 }

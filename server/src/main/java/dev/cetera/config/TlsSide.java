@@ -1,6 +1,9 @@
 package dev.cetera.config;
 
+import static dev.cetera.config.FlagSpec.Support.SERVED;
+
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The TLS flags that a member has once for clients and once for peers. As in [MemberSetting], a flag is public if
 /// [Settings] holds its value. Immutable.
@@ -18,20 +21,47 @@ public final class TlsSide {
     final Setting<String> trustedCaFile;
     final Setting<Boolean> autoTls;
     final Setting<String> crlFile;
-    /// `client` or `peer`.
-    final String role;
+    private final FlagGroup group = new FlagGroup();
+    /// `--help` lists the revocation lists of both sides last.
+    private final FlagGroup revocation = new FlagGroup();
 
     private TlsSide(String role, String prefix) {
-        this.role = role;
-        clientCertFile = Setting.text(prefix + "client-cert-file");
-        clientKeyFile = Setting.text(prefix + "client-key-file");
-        allowedHostname = Setting.list(role + "-cert-allowed-hostname");
-        caFile = Setting.text(prefix + "ca-file");
-        certFile = Setting.text(prefix + "cert-file");
-        keyFile = Setting.text(prefix + "key-file");
-        clientCertAuth = Setting.bool(prefix + "client-cert-auth");
-        trustedCaFile = Setting.text(prefix + "trusted-ca-file");
-        autoTls = Setting.bool(prefix + "auto-tls");
-        crlFile = Setting.text(role + "-crl-file");
+        var served = group.as(SERVED);
+        var connections = role + " connections";
+        caFile = served.text(
+                prefix + "ca-file",
+                "",
+                "Use --" + prefix + "trusted-ca-file and --" + prefix + "client-cert-auth instead.");
+        certFile = served.text(prefix + "cert-file", "", "Path to the TLS certificate for " + connections + ".");
+        keyFile = served.text(prefix + "key-file", "", "Path to the TLS private key for " + connections + ".");
+        clientCertFile = group.text(
+                prefix + "client-cert-file",
+                "",
+                "Path to the certificate for outgoing " + connections + ", if it differs from --" + certFile.name()
+                        + ".");
+        clientKeyFile = group.text(
+                prefix + "client-key-file", "", "Path to the private key of --" + clientCertFile.name() + ".");
+        allowedHostname = group.list(
+                role + "-cert-allowed-hostname",
+                "",
+                "Comma-separated host names, one of which a " + role + " certificate must have as a SAN.");
+        clientCertAuth = served.bool(
+                prefix + "client-cert-auth",
+                "false",
+                "Require a certificate from a trusted CA on incoming " + connections + ".");
+        trustedCaFile = served.text(
+                prefix + "trusted-ca-file", "", "Path to the trusted CA certificates for " + connections + ".");
+        autoTls = served.bool(
+                prefix + "auto-tls", "false", "Generate a self-signed certificate for " + connections + ".");
+        crlFile = revocation
+                .as(SERVED)
+                .text(role + "-crl-file", "", "Path to the revocation list for " + role + " certificates.");
+    }
+
+    /// Returns the flags of both sides, in the order of `--help`.
+    static List<FlagSpec> flags() {
+        return Stream.of(CLIENT.group, PEER.group, CLIENT.revocation, PEER.revocation)
+                .flatMap(part -> part.flags().stream())
+                .toList();
     }
 }
