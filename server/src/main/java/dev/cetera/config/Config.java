@@ -499,7 +499,7 @@ public record Config(
                 new Web(
                         FlagValues.set(flags.get(MemberSetting.CORS)),
                         FlagValues.set(flags.get(MemberSetting.HOST_WHITELIST))),
-                FlagReader.retention(flags),
+                FlagValidator.retention(flags),
                 flags.get(MemberSetting.ONLINE_DEFRAG) ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
                 progressIntervalNanos(flags),
                 flags.get(MemberSetting.ENABLE_PPROF) || flags.get(MemberSetting.DEBUG)
@@ -540,7 +540,7 @@ public record Config(
 
     private static Clustering clustering(Flags flags) {
         return new Clustering(
-                flags.get(MemberSetting.INITIAL_CLUSTER_STATE).equals(FlagReader.EXISTING)
+                flags.get(MemberSetting.INITIAL_CLUSTER_STATE).equals(FlagValidator.EXISTING)
                         ? Beginning.JOIN
                         : Beginning.FOUND,
                 flags.get(MemberSetting.FORCE_NEW_CLUSTER) ? Restart.ALONE : Restart.AS_MEMBER,

@@ -26,7 +26,7 @@ public final class Settings {
     private final Map<String, Entry> entries;
     /// Whether each flag was given, including the flags that are not settings.
     private final Map<String, Boolean> given;
-    /// See [FlagReader#retentionWithoutMode].
+    /// See [FlagValidator#retentionWithoutMode].
     final Retention retentionWithoutMode;
 
     private Settings(Map<String, Entry> entries, Map<String, Boolean> given, Retention retentionWithoutMode) {
@@ -48,7 +48,7 @@ public final class Settings {
                 entries,
                 given,
                 flags.isSet(MemberSetting.AUTO_COMPACTION_RETENTION)
-                        ? FlagReader.retentionWithoutMode(flags)
+                        ? FlagValidator.retentionWithoutMode(flags)
                         : Retention.ALL);
     }
 
