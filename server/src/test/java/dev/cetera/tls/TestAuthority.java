@@ -1,8 +1,8 @@
 package dev.cetera.tls;
 
 import dev.cetera.config.Config;
+import dev.cetera.x509.Pem;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,8 +29,6 @@ import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemWriter;
 import org.jspecify.annotations.Nullable;
 
 /// Signs certificates and writes them to a directory.
@@ -210,11 +208,7 @@ public final class TestAuthority {
 
     /// Puts a new file in the place of an old one, as tools that exchange certificates do.
     static void write(Path file, String type, byte[] der) throws IOException {
-        var text = new StringWriter();
-        try (var writer = new PemWriter(text)) {
-            writer.writeObject(new PemObject(type, der));
-        }
-        replace(file, text.toString());
+        replace(file, new Pem(type, der).text());
     }
 
     static void replace(Path file, String text) throws IOException {

@@ -1,6 +1,7 @@
 package dev.cetera.lab.cluster;
 
 import dev.cetera.training.TrainingCertificates;
+import dev.cetera.x509.Pem;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -8,12 +9,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Base64;
 import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -71,16 +69,10 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
             var store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             store.setCertificateEntry("authority", read(authority));
-            var der = Base64.getMimeDecoder()
-                    .decode(Files.readString(key)
-                            .replaceAll("-----[A-Z ]+-----", "")
-                            .strip());
             store.setKeyEntry(
-                    "own",
-                    KeyFactory.getInstance(read(certificate).getPublicKey().getAlgorithm())
-                            .generatePrivate(new PKCS8EncodedKeySpec(der)),
-                    NO_PASSWORD,
-                    new Certificate[] {read(certificate)});
+                    "own", Pem.blocks(Files.readAllBytes(key)).getFirst().privateKey(), NO_PASSWORD, new Certificate[] {
+                        read(certificate)
+                    });
             var trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(store);
             var own = KeyManagerFactory.getInstance("PKIX");
