@@ -2,12 +2,12 @@ package dev.cetera.endpoint;
 
 import dev.cetera.x509.CertificateVerifier;
 import dev.cetera.x509.Pem;
+import dev.cetera.x509.ReloadingFiles;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.Principal;
@@ -20,7 +20,6 @@ import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -63,13 +62,12 @@ public final class TlsContexts {
             KeyManager[] keys = certificate == null || key == null
                     ? null
                     : new KeyManager[] {
-                        new ClientKeyManager(new ReloadingValue<>(
+                        new ClientKeyManager(reloading(
                                 List.of(certificate, key), () -> identity(certificates(certificate), key(key))))
                     };
             var files = authorities == null ? List.<Path>of() : List.of(authorities);
             var trust = new ServerTrustManager(
-                    checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)),
-                    serverName);
+                    checks == Checks.NONE ? null : reloading(files, () -> trusting(authorities)), serverName);
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
@@ -144,62 +142,23 @@ public final class TlsContexts {
         }
     }
 
-    private interface Loader<T> {
-        T load() throws IOException, GeneralSecurityException;
-    }
-
-    /// A value loaded from files and reloaded when they change; the last valid value is kept. Guarded by its lock.
-    private static final class ReloadingValue<T> {
-        private final List<Path> files;
-        private final Loader<T> loader;
-        private final ReentrantLock lock = new ReentrantLock();
-        private List<FileTime> times;
-        private T current;
-
-        ReloadingValue(List<Path> files, Loader<T> loader) {
-            this.files = files;
-            this.loader = loader;
-            try {
-                this.times = times();
-                this.current = loader.load();
-            } catch (IOException | GeneralSecurityException | RuntimeException e) {
-                throw new IllegalArgumentException("cannot load TLS files " + files + ": " + e.getMessage(), e);
-            }
-        }
-
-        T get() {
-            lock.lock();
-            try {
-                var now = times();
-                if (!now.equals(times)) {
-                    current = loader.load();
-                    times = now;
-                }
-            } catch (IOException | GeneralSecurityException | RuntimeException e) {
-                LOG.log(
-                        System.Logger.Level.WARNING,
-                        "cannot reload TLS files " + files + ": " + e + "; keeping the previous certificates");
-            } finally {
-                lock.unlock();
-            }
-            return current;
-        }
-
-        private List<FileTime> times() throws IOException {
-            var all = new ArrayList<FileTime>();
-            for (var file : files) {
-                all.add(Files.getLastModifiedTime(file));
-            }
-            return all;
+    private static <T> ReloadingFiles<T> reloading(List<Path> files, ReloadingFiles.Loader<T, Exception> loader) {
+        ReloadingFiles.Listener listener = e -> LOG.log(
+                System.Logger.Level.WARNING,
+                "cannot reload TLS files " + files + ": " + e + "; keeping the previous certificates");
+        try {
+            return new ReloadingFiles<>(files, loader, listener, System::nanoTime);
+        } catch (Exception e) {
+            throw new IllegalArgumentException("cannot load TLS files " + files + ": " + e.getMessage(), e);
         }
     }
 
     /// Presents the client's only certificate, whichever issuers the server accepts.
     private static final class ClientKeyManager extends X509ExtendedKeyManager {
         private static final String ALIAS = "client";
-        private final ReloadingValue<Identity> identity;
+        private final ReloadingFiles<Identity> identity;
 
-        ClientKeyManager(ReloadingValue<Identity> identity) {
+        ClientKeyManager(ReloadingFiles<Identity> identity) {
             this.identity = identity;
         }
 
@@ -232,28 +191,28 @@ public final class TlsContexts {
 
         @Override
         public X509Certificate[] getCertificateChain(String alias) {
-            return identity.get().chain();
+            return identity.now().chain();
         }
 
         @Override
         public PrivateKey getPrivateKey(String alias) {
-            return identity.get().key();
+            return identity.now().key();
         }
     }
 
     /// Verifies server certificates against the CAs; accepts any certificate if there is no trust source.
     private static final class ServerTrustManager extends X509ExtendedTrustManager {
-        private final @Nullable ReloadingValue<CertificateVerifier> verifier;
+        private final @Nullable ReloadingFiles<CertificateVerifier> verifier;
         private final String serverName;
 
-        ServerTrustManager(@Nullable ReloadingValue<CertificateVerifier> verifier, String serverName) {
+        ServerTrustManager(@Nullable ReloadingFiles<CertificateVerifier> verifier, String serverName) {
             this.serverName = serverName;
             this.verifier = verifier;
         }
 
         private void verify(X509Certificate[] chain, @Nullable String host) throws CertificateException {
             if (verifier != null) {
-                verifier.get().verifyServer(List.of(chain), serverName.isEmpty() ? host : serverName);
+                verifier.now().verifyServer(List.of(chain), serverName.isEmpty() ? host : serverName);
             }
         }
 
@@ -297,7 +256,7 @@ public final class TlsContexts {
         public X509Certificate[] getAcceptedIssuers() {
             return verifier == null
                     ? new X509Certificate[0]
-                    : verifier.get().roots().toArray(new X509Certificate[0]);
+                    : verifier.now().roots().toArray(new X509Certificate[0]);
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.tls;
 
 import dev.cetera.config.Config;
 import dev.cetera.x509.Pem;
+import dev.cetera.x509.ReloadingFiles;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Comparator;
@@ -32,10 +33,12 @@ public final class CertificateExpiry {
     }
 
     private static void add(
-            Map<String, Supplier<Instant>> expiries, List<String> files, ReloadingFiles.Loader<Instant> loader) {
+            Map<String, Supplier<Instant>> expiries,
+            List<String> files,
+            ReloadingFiles.Loader<Instant, TlsException> loader) {
         try {
             if (!expiries.containsKey(files.getFirst())) {
-                expiries.put(files.getFirst(), new ReloadingFiles<>(files, loader, System::nanoTime)::now);
+                expiries.put(files.getFirst(), PemFiles.reloading(files, loader)::now);
             }
         } catch (TlsException _) {
             // No connection uses the file, or it would have failed the start.

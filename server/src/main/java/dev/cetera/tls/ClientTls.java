@@ -68,8 +68,7 @@ public final class ClientTls {
     private synchronized Material now() throws TlsException {
         var known = material;
         if (known == null) {
-            known = new ReloadingFiles<>(SslContexts.files(side), () -> read(side, policy, names), System::nanoTime)
-                    ::now;
+            known = PemFiles.reloading(SslContexts.files(side), () -> read(side, policy, names))::now;
             material = known;
         }
         return known.get();

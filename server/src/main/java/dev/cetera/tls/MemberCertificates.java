@@ -6,6 +6,7 @@ import dev.cetera.ca.ClusterCaFile;
 import dev.cetera.ca.Port;
 import dev.cetera.config.Config;
 import dev.cetera.logs.Log;
+import dev.cetera.x509.ReloadingFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +51,7 @@ public final class MemberCertificates {
         this.hosts = List.copyOf(hosts);
         this.lifetime = lifetime;
         this.clock = clock;
-        current = new ReloadingFiles<>(List.of(file.toString()), () -> load(file, clock.instant()), System::nanoTime);
+        current = PemFiles.reloading(List.of(file.toString()), () -> load(file, clock.instant()));
         try {
             var _ = issued(Port.PEER);
         } catch (IllegalArgumentException badHost) {

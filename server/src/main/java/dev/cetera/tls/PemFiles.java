@@ -1,6 +1,8 @@
 package dev.cetera.tls;
 
+import dev.cetera.logs.Log;
 import dev.cetera.x509.Pem;
+import dev.cetera.x509.ReloadingFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -13,10 +15,30 @@ import java.util.List;
 
 /// Reads the operator's PEM files, and reports failures with Go's messages. Stateless.
 final class PemFiles {
+    private static final Log LOG = Log.of("pkg/transport");
+
     /// The file size limit, which exceeds the largest CA bundle in use.
     private static final long MAX_FILE = 16 << 20;
 
     private PemFiles() {}
+
+    /// Loads a value that is reloaded when one of the files changes, and logs each reload.
+    static <T> ReloadingFiles<T> reloading(List<String> files, ReloadingFiles.Loader<T, TlsException> loader)
+            throws TlsException {
+        var listener = new ReloadingFiles.Listener() {
+            @Override
+            public void reloaded() {
+                LOG.info("reloaded the changed TLS files (" + String.join(", ", files) + ")");
+            }
+
+            @Override
+            public void failed(Exception error) {
+                LOG.warning("failed to reload the changed TLS files; keeping the previous ones (" + error.getMessage()
+                        + ")");
+            }
+        };
+        return new ReloadingFiles<>(files.stream().map(Path::of).toList(), loader, listener, System::nanoTime);
+    }
 
     /// Parses the certificate blocks, in order.
     static List<X509Certificate> certificates(String file, List<Pem> blocks) throws TlsException {

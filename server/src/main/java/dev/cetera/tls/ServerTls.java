@@ -52,8 +52,7 @@ public final class ServerTls {
     /// Loads the TLS files.
     public static ServerTls open(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
         var files = SslContexts.files(side);
-        return new ServerTls(
-                new ReloadingFiles<>(files, () -> read(side, policy, rules), System::nanoTime)::now, rules);
+        return new ServerTls(PemFiles.reloading(files, () -> read(side, policy, rules))::now, rules);
     }
 
     /// Returns a variant that uses `other`'s certificate requirements for new connections while `condition` holds.

@@ -2,9 +2,10 @@ package dev.cetera.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.logs.LogLines;
+import dev.cetera.x509.ReloadingFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -30,21 +31,20 @@ class ReloadingFilesTest {
     @Test
     void aChangeThatCantBeReadAtFirstIsReadLaterThoughTheFileStaysAsItIs() throws Exception {
         var file = Files.writeString(directory.resolve("server.key"), "old");
-        var reloadingFiles = new ReloadingFiles<>(List.of(file.toString()), this::read, () -> nanos);
+        var failures = new ArrayList<Exception>();
+        var reloadingFiles = new ReloadingFiles<>(List.of(file), this::read, failures::add, () -> nanos);
         assertThat(reloadingFiles.now()).isEqualTo("old");
 
-        try (var log = new LogLines("pkg/transport")) {
-            var _ = Files.writeString(file, "of another length");
-            content = null;
-            assertThat(reloadingFiles.now()).isEqualTo("old");
-            nanos += ReloadingFiles.RETRY_NANOS;
-            assertThat(reloadingFiles.now()).isEqualTo("old");
-            assertThat(log.lines).as("said once").hasSize(1);
+        var _ = Files.writeString(file, "of another length");
+        content = null;
+        assertThat(reloadingFiles.now()).isEqualTo("old");
+        nanos += ReloadingFiles.RETRY_NANOS;
+        assertThat(reloadingFiles.now()).isEqualTo("old");
+        assertThat(failures).as("reported once").hasSize(1);
 
-            content = "new";
-            assertThat(reloadingFiles.now()).as("not with every connection").isEqualTo("old");
-            nanos += ReloadingFiles.RETRY_NANOS;
-            assertThat(reloadingFiles.now()).isEqualTo("new");
-        }
+        content = "new";
+        assertThat(reloadingFiles.now()).as("not with every connection").isEqualTo("old");
+        nanos += ReloadingFiles.RETRY_NANOS;
+        assertThat(reloadingFiles.now()).isEqualTo("new");
     }
 }

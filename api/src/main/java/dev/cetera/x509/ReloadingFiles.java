@@ -1,32 +1,38 @@
-package dev.cetera.tls;
+package dev.cetera.x509;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.logs.Log;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Caches a value loaded from files, and reloads it when one of them changes. If the reload fails, the failure is
-/// logged once and the previous value stays in use. A failed reload is retried even without a further change: a key
-/// file may appear before this member can read it, and a permission change alters neither its modification time nor its
-/// size. Guarded by its own monitor.
-final class ReloadingFiles<T> {
-    private static final Log LOG = Log.of("pkg/transport");
-
+/// reported once and the previous value stays in use. A failed reload is retried even without a further change: a key
+/// file may appear before this process can read it, and a permission change alters neither its modification time nor
+/// its size. Guarded by its lock.
+public final class ReloadingFiles<T> {
     /// The minimum interval between retries of a failed reload. Every new connection triggers a check, on a thread
     /// that other connections share.
-    static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    public static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /// Loads the value from the files.
     @FunctionalInterface
-    interface Loader<T> {
-        T read() throws TlsException;
+    public interface Loader<T, E extends Exception> {
+        T read() throws E;
+    }
+
+    /// Receives the results of reloads, with the lock held.
+    public interface Listener {
+        default void reloaded() {}
+
+        /// Called once for each change of the files and each distinct error message.
+        void failed(Exception error);
     }
 
     /// Detects a change without reading the file: replacing it changes the file key, and writing to it changes
@@ -35,26 +41,25 @@ final class ReloadingFiles<T> {
             FileTime modified, long size, @Nullable Object key) {}
 
     private final List<Path> files;
-    private final Loader<T> loader;
+    private final Loader<T, ?> loader;
+    private final Listener listener;
     private final LongSupplier nanos;
+    private final ReentrantLock lock = new ReentrantLock();
 
-    @GuardedBy("this")
     private List<@Nullable Fingerprint> seen;
-
-    @GuardedBy("this")
     private T current;
 
     /// The error of the last reload, or null if it succeeded.
-    @GuardedBy("this")
     private @Nullable String lastError;
 
     /// The time of the last failed reload.
-    @GuardedBy("this")
     private long lastFailureNanos;
 
-    ReloadingFiles(List<String> files, Loader<T> loader, LongSupplier nanos) throws TlsException {
-        this.files = files.stream().map(Path::of).toList();
+    public <E extends Exception> ReloadingFiles(
+            List<Path> files, Loader<T, E> loader, Listener listener, LongSupplier nanos) throws E {
+        this.files = List.copyOf(files);
         this.loader = loader;
+        this.listener = listener;
         this.nanos = nanos;
         seen = fingerprints();
         current = loader.read();
@@ -62,45 +67,50 @@ final class ReloadingFiles<T> {
 
     /// Returns the value from the current files, or the last value that loaded successfully. Each call reads every
     /// file's attributes.
-    synchronized T now() {
-        var fingerprints = fingerprints();
-        if (!fingerprints.equals(seen)) {
-            seen = fingerprints;
-            lastError = null;
-            reload();
-        } else if (lastError != null && nanos.getAsLong() - lastFailureNanos >= RETRY_NANOS) {
-            reload();
+    public T now() {
+        lock.lock();
+        try {
+            var fingerprints = fingerprints();
+            if (!fingerprints.equals(seen)) {
+                seen = fingerprints;
+                lastError = null;
+                reload();
+            } else if (lastError != null && nanos.getAsLong() - lastFailureNanos >= RETRY_NANOS) {
+                reload();
+            }
+            return current;
+        } finally {
+            lock.unlock();
         }
-        return current;
     }
 
     /// Returns the error of the last reload, or an empty string if it succeeded.
-    synchronized String lastError() {
-        return lastError == null ? "" : lastError;
+    public String lastError() {
+        lock.lock();
+        try {
+            return lastError == null ? "" : lastError;
+        } finally {
+            lock.unlock();
+        }
     }
 
-    @GuardedBy("this")
     private void reload() {
         try {
             current = loader.read();
             lastError = null;
-            LOG.info("reloaded the changed TLS files (" + names() + ")");
-        } catch (TlsException unusable) {
+            listener.reloaded();
+        } catch (Exception unusable) {
             var why = String.valueOf(unusable.getMessage());
             if (!why.equals(lastError)) {
-                LOG.warning("failed to reload the changed TLS files; keeping the previous ones (" + why + ")");
+                listener.failed(unusable);
             }
             lastError = why;
             lastFailureNanos = nanos.getAsLong();
         }
     }
 
-    private String names() {
-        return String.join(", ", files.stream().map(Path::toString).toList());
-    }
-
     private List<@Nullable Fingerprint> fingerprints() {
-        var fingerprints = new java.util.ArrayList<@Nullable Fingerprint>();
+        var fingerprints = new ArrayList<@Nullable Fingerprint>();
         for (var file : files) {
             fingerprints.add(fingerprint(file));
         }
