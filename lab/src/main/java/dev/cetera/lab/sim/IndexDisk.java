@@ -3,14 +3,12 @@ package dev.cetera.lab.sim;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.DiskFullException;
-import dev.cetera.disk.LockKind;
+import dev.cetera.disk.ForwardingDisk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.index.BulkLoad;
 import dev.cetera.index.IndexMaintenance;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,14 +18,13 @@ import java.util.function.Consumer;
 
 /// A disk wrapper that observes the key index during one incarnation of a member: its open files, its flushes
 /// and merges, and the faults that hit them. Confined to one thread at a time.
-final class IndexDisk implements Disk {
+final class IndexDisk extends ForwardingDisk {
     /// The methods of [IndexMaintenance] that create files.
     private static final Set<String> WRITERS = Set.of("flush", "merge");
 
     /// The saved progress of a rebuild.
     static final Path REBUILD_STATE = Host.INDEX.resolve("rebuild");
 
-    private final Disk disk;
     private final Consumer<String> events;
     private final List<IndexFile> open = new ArrayList<>();
     private boolean backendReplaced;
@@ -36,7 +33,7 @@ final class IndexDisk implements Disk {
     private int filesToSkip = -1;
 
     IndexDisk(Disk disk, Consumer<String> events) {
-        this.disk = disk;
+        super(disk);
         this.events = events;
     }
 
@@ -66,7 +63,7 @@ final class IndexDisk implements Disk {
 
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {
-        var file = disk.open(path, mode);
+        var file = super.open(path, mode);
         if (!path.startsWith(Host.INDEX)) {
             return file;
         }
@@ -101,45 +98,15 @@ final class IndexDisk implements Disk {
     }
 
     @Override
-    public List<String> list(Path directory) throws IOException {
-        return disk.list(directory);
-    }
-
-    @Override
-    public boolean exists(Path path) {
-        return disk.exists(path);
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return disk.isDirectory(path);
-    }
-
-    @Override
-    public long size(Path path) throws IOException {
-        return disk.size(path);
-    }
-
-    @Override
-    public void createDirectories(Path directory) throws IOException {
-        disk.createDirectories(directory);
-    }
-
-    @Override
     public void rename(Path from, Path to) throws IOException {
         backendReplaced |= from.toString().endsWith(".snap.db") && to.equals(Host.BACKEND);
-        disk.rename(from, to);
+        super.rename(from, to);
     }
 
     @Override
     public void delete(Path path) throws IOException {
         deletedRebuildState |= path.equals(REBUILD_STATE);
-        disk.delete(path);
-    }
-
-    @Override
-    public void syncDirectory(Path directory) throws IOException {
-        disk.syncDirectory(directory);
+        super.delete(path);
     }
 
     @FunctionalInterface
@@ -147,16 +114,14 @@ final class IndexDisk implements Disk {
         void run() throws IOException;
     }
 
-    private final class IndexFile implements DiskFile {
-        private final DiskFile file;
-
+    private final class IndexFile extends ForwardingFile {
         /// One of [#WRITERS] or "rebuild", or empty for an existing file.
         private final String writer;
 
         private boolean synced;
 
         IndexFile(DiskFile file, String writer) {
-            this.file = file;
+            super(file);
             this.writer = writer;
         }
 
@@ -173,55 +138,20 @@ final class IndexDisk implements Disk {
         }
 
         @Override
-        public Path path() {
-            return file.path();
-        }
-
-        @Override
-        public long size() throws IOException {
-            return file.size();
-        }
-
-        @Override
-        public int read(ByteBuffer dst, long position) throws IOException {
-            return file.read(dst, position);
-        }
-
-        @Override
         public void write(ByteBuffer src, long position) throws IOException {
-            observe(() -> file.write(src, position));
-        }
-
-        @Override
-        public void truncate(long size) throws IOException {
-            file.truncate(size);
-        }
-
-        @Override
-        public void allocate(long size) throws IOException {
-            file.allocate(size);
+            observe(() -> super.write(src, position));
         }
 
         @Override
         public void sync() throws IOException {
-            observe(file::sync);
+            observe(super::sync);
             synced = true;
-        }
-
-        @Override
-        public boolean tryLock(LockKind kind) throws IOException {
-            return file.tryLock(kind);
-        }
-
-        @Override
-        public MemorySegment map(long length, Arena arena) throws IOException {
-            return file.map(length, arena);
         }
 
         @Override
         public void close() throws IOException {
             open.remove(this);
-            file.close();
+            super.close();
         }
     }
 }
