@@ -9,7 +9,6 @@ import dev.cetera.lab.load.Bench;
 import dev.cetera.lab.load.Capacity;
 import dev.cetera.lab.load.CatchUp;
 import dev.cetera.lab.load.Footprint;
-import dev.cetera.lab.load.Idle;
 import dev.cetera.lab.load.Pauses;
 import dev.cetera.lab.micro.MicroCommand;
 import dev.cetera.lab.mutation.MutationsCommand;
@@ -35,7 +34,6 @@ import picocli.CommandLine.Command;
             DifferentialCommand.class,
             Footprint.class,
             FuzzCommand.class,
-            Idle.class,
             MicroCommand.class,
             MutationsCommand.class,
             Pauses.class,

@@ -3,6 +3,7 @@ package dev.cetera.lab.load;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.Trial.Target;
+import dev.cetera.lab.stats.RatioPlot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ import picocli.CommandLine.Spec;
         description = "Measures a server's throughput, latency, CPU time per operation and memory under load."
                 + " Without --endpoints, starts bin/cetera on a fresh data directory; with --against, also runs"
                 + " the same load on a second server, in turn. Writes keys to the server under test. Prints each"
-                + " row as it is measured (and writes it to --csv), then the full table.",
+                + " row as it is measured (and writes it to --csv), then a table of the main figures.",
         footerHeading = "%nWorkloads (default: all, plus put@1, put@100, put@16000):%n",
         modelTransformer = Bench.WorkloadList.class,
         mixinStandardHelpOptions = true,
@@ -67,9 +68,8 @@ public final class Bench implements Callable<Integer> {
 
     @Option(
             names = "--rounds",
-            description = "Number of rounds, each on fresh data; the servers alternate going first. More than one"
-                    + " adds a table of medians and ranges (default:"
-                    + " ${DEFAULT-VALUE}).")
+            description = "Number of rounds, each on fresh data; the servers alternate going first. The table"
+                    + " has their medians and ranges (default: ${DEFAULT-VALUE}).")
     private int rounds = 1;
 
     @Option(
@@ -139,7 +139,10 @@ public final class Bench implements Callable<Integer> {
     @Option(names = "--csv", paramLabel = "FILE", description = "Also write the results to this CSV file.")
     private @Nullable Path csv;
 
-    @Option(names = "--plot", paramLabel = "FILE.svg", description = "Also plot the results to this file.")
+    @Option(
+            names = "--plot",
+            paramLabel = "FILE.svg",
+            description = "With --against, also plot the ratios to this file.")
     private @Nullable Path plot;
 
     private final Progress progress = Progress.onStandardError();
@@ -199,13 +202,11 @@ public final class Bench implements Callable<Integer> {
             runAll(target, trial, chosen, results);
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
-        out.print(Report.table(results.inOrder()));
-        if (rounds > 1) {
-            out.print("\n" + Report.medians(results.rounds));
-        }
+        var figures = Report.figures(results.rounds);
+        out.print(figures.table() + Report.errors(results.inOrder()));
         out.flush();
         if (plot != null) {
-            Plot.write(plot, caption, results.inOrder());
+            Files.writeString(plot, RatioPlot.svg(caption, figures));
         }
         return results.inOrder().stream().allMatch(result -> result.errorCount() == 0) ? 0 : 1;
     }
@@ -217,6 +218,9 @@ public final class Bench implements Callable<Integer> {
         if (!endpoints.isEmpty() && tls) {
             throw new IllegalArgumentException(
                     "--tls generates the server's certificates; it does not go with --endpoints");
+        }
+        if (plot != null && !serverOptions.hasSecondServer()) {
+            throw new IllegalArgumentException("--plot: expected --against as well");
         }
         if (cold && total == 0) {
             throw new IllegalArgumentException("--cold: expected --total as well");

@@ -2,6 +2,7 @@ package dev.cetera.lab.load;
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.CatchUpOptions.Phase;
+import dev.cetera.lab.stats.Figures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,8 @@ public final class CatchUp implements Callable<Integer> {
                 .map(program -> program.withHeap(options.heap))
                 .toList();
         var dataset = new Dataset(Settings.plain(datasetOptions, 1), KeyLayout.KUBERNETES);
-        var table = new FigureTable();
+        var figures =
+                new Figures(serverOptions.programs().stream().map(Program::name).toList());
         Path temporary = Files.createTempDirectory(serverOptions.dir(), "cetera-lab-");
         try {
             var store = new FilledStore(Objects.requireNonNullElse(options.filled, temporary), dataset);
@@ -70,12 +72,12 @@ public final class CatchUp implements Callable<Integer> {
                 Program successor = program.equals(programs.getFirst()) ? null : programs.getFirst();
                 if (successor != null || options.has(Phase.JOIN) || options.has(Phase.RETURN)) {
                     serverOptions.fresh(
-                            1, cluster -> new CatchUpRun(options, store, program, cluster, table).run(successor));
+                            1, cluster -> new CatchUpRun(options, store, program, cluster, figures).run(successor));
                 }
             }
         } finally {
             ServerOptions.deleteTree(temporary);
-            commandLine.getOut().print(table.text());
+            commandLine.getOut().print(figures.table());
             commandLine.getOut().flush();
         }
         return 0;

@@ -9,6 +9,9 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.CatchUpOptions.Phase;
 import dev.cetera.lab.load.UnaryLoad.Request;
+import dev.cetera.lab.stats.Figures;
+import dev.cetera.lab.stats.Figures.Better;
+import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -34,17 +37,17 @@ final class CatchUpRun {
     private final Program program;
     private final Cluster cluster;
     private final Member leader;
-    private final FigureTable table;
+    private final Figures figures;
     private final Progress progress = Progress.onStandardError();
 
-    CatchUpRun(CatchUpOptions options, FilledStore store, Program program, Cluster cluster, FigureTable table) {
+    CatchUpRun(CatchUpOptions options, FilledStore store, Program program, Cluster cluster, Figures figures) {
         this.options = options;
         this.store = store;
         this.dataset = store.dataset();
         this.program = program;
         this.cluster = cluster;
         this.leader = cluster.member(0);
-        this.table = table;
+        this.figures = figures;
     }
 
     /// Runs the selected phases.
@@ -207,7 +210,7 @@ final class CatchUpRun {
     }
 
     private void add(Program measured, String title, double value) {
-        table.add(measured.name(), title, value);
+        figures.add(new Figure(title, Better.LOWER), measured.name(), value);
         progress.println(String.format(Locale.ROOT, "  %s %s: %.2f", measured.name(), title.strip(), value));
     }
 }

@@ -1,6 +1,7 @@
 package dev.cetera.lab.load;
 
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.stats.Figures;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -48,14 +49,15 @@ public final class Footprint implements Callable<Integer> {
             throw new ParameterException(commandLine, "--rounds and --requests: expected at least 1");
         }
         var dataset = new Dataset(Settings.plain(datasetOptions, 1), options.keyLayout);
-        var table = new FigureTable();
+        var figures =
+                new Figures(serverOptions.programs().stream().map(Program::name).toList());
         for (Program program : serverOptions.programs()) {
             serverOptions.fresh(
                     1,
                     cluster ->
-                            new FootprintRun(options, dataset, program.withHeap(options.heap), cluster, table).run());
+                            new FootprintRun(options, dataset, program.withHeap(options.heap), cluster, figures).run());
         }
-        commandLine.getOut().print(table.text());
+        commandLine.getOut().print(figures.table());
         commandLine.getOut().flush();
         return 0;
     }

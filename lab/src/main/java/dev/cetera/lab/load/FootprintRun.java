@@ -10,6 +10,9 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.FootprintOptions.Phase;
 import dev.cetera.lab.load.UnaryLoad.Request;
+import dev.cetera.lab.stats.Figures;
+import dev.cetera.lab.stats.Figures.Better;
+import dev.cetera.lab.stats.Figures.Figure;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,19 +40,19 @@ final class FootprintRun {
     private final Settings settings;
     private final Program program;
     private final Member member;
-    private final FigureTable table;
+    private final Figures figures;
     private final Progress progress = Progress.onStandardError();
 
     /// Seeds each load differently, so that it does not repeat the keys of the previous one.
     private final SplittableRandom seeds = new SplittableRandom(1);
 
-    FootprintRun(FootprintOptions options, Dataset dataset, Program program, Cluster cluster, FigureTable table) {
+    FootprintRun(FootprintOptions options, Dataset dataset, Program program, Cluster cluster, Figures figures) {
         this.options = options;
         this.dataset = dataset;
         this.settings = dataset.settings();
         this.program = program;
         this.member = cluster.member(0);
-        this.table = table;
+        this.figures = figures;
     }
 
     void run() throws IOException, InterruptedException {
@@ -343,7 +346,7 @@ final class FootprintRun {
     }
 
     private void add(String title, double value) {
-        table.add(program.name(), title, value);
+        figures.add(new Figure(title, Better.LOWER), program.name(), value);
         println(title.strip() + String.format(Locale.ROOT, ": %.2f", value));
     }
 

@@ -9,25 +9,31 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.ObjDoubleConsumer;
 
-/// Formats results as a text table and as CSV.
+/// Converts results to [Figures], progress lines and CSV.
 final class Report {
     private Report() {}
 
-    /// Returns a table grouped by workload, in the order of `results`. A group of two results is followed by their
-    /// ratio.
-    static String table(List<Result> results) {
-        var out = new StringBuilder(head());
-        for (String workload : results.stream().map(Result::workload).distinct().toList()) {
-            List<Result> rows =
-                    results.stream().filter(r -> r.workload().equals(workload)).toList();
-            for (Result result : rows) {
-                out.append(row(result));
-            }
-            if (rows.size() == 2) {
-                out.append(ratio(rows.get(0), rows.get(1)));
-            }
+    /// Returns the figures of all rounds. What is unknown of a server is NaN.
+    static Figures figures(List<Result> rounds) {
+        var figures = new Figures(rounds.stream().map(Result::server).distinct().toList());
+        for (Result r : rounds) {
+            ObjDoubleConsumer<String> cost = (name, value) ->
+                    figures.add(new Figure(r.workload() + ": " + name, Better.LOWER), r.server(), value);
+            figures.add(new Figure(r.workload() + ": per second", Better.HIGHER), r.server(), r.perSecond());
+            cost.accept("p50 in ms", r.millisAt(50));
+            cost.accept("p99 in ms", r.millisAt(99));
+            cost.accept("p99.9 in ms", r.millisAt(99.9));
+            cost.accept("CPU per operation, µs", r.serverMicrosPerOperation());
+            cost.accept("peak resident memory, MB", r.peakBytes() < 0 ? Double.NaN : r.peakBytes() / 1e6);
         }
+        return figures;
+    }
+
+    /// Returns a line for each distinct error of each result.
+    static String errors(List<Result> results) {
+        var out = new StringBuilder();
         for (Result result : results) {
             result.errors()
                     .forEach((what, count) -> out.append(String.format(
@@ -36,20 +42,8 @@ final class Report {
         return out.toString();
     }
 
-    /// Returns the medians and ranges of results that repeat the same workloads.
-    static String medians(List<Result> rounds) {
-        var figures = new Figures(rounds.stream().map(Result::server).distinct().toList());
-        for (Result r : rounds) {
-            figures.add(new Figure(r.workload() + ": per second", Better.HIGHER), r.server(), r.perSecond());
-            figures.add(new Figure(r.workload() + ": p99 in ms", Better.LOWER), r.server(), r.millisAt(99));
-            var cpu = new Figure(r.workload() + ": CPU per operation, µs", Better.LOWER);
-            figures.add(cpu, r.server(), r.serverMicrosPerOperation());
-        }
-        return figures.table();
-    }
-
-    /// Returns the column headers. The load generator's CPU time is included because it limits the throughput of a
-    /// server on the same CPUs.
+    /// Returns the headers of the progress lines. The load generator's CPU time is included because it limits the
+    /// throughput of a server on the same CPUs.
     static String head() {
         return row("", "", "", "p50", "p90", "p99", "p99.9", "max", "CPU us/op", "", "RSS MB", "peak MB", "")
                 + row(
@@ -68,7 +62,7 @@ final class Report {
                         "errors");
     }
 
-    /// Returns the table row for one result.
+    /// Returns the progress line for one result.
     static String row(Result r) {
         return row(
                 r.workload(),
@@ -86,35 +80,13 @@ final class Report {
                 Long.toString(r.errorCount()));
     }
 
-    /// Returns a row of `a` divided by `b`. It favors `a` where ops/s is above 1 and where any other column is below 1.
-    private static String ratio(Result a, Result b) {
-        return row(
-                "",
-                "ratio",
-                ratio(a.perSecond(), b.perSecond()),
-                ratio(a.millisAt(50), b.millisAt(50)),
-                ratio(a.millisAt(90), b.millisAt(90)),
-                ratio(a.millisAt(99), b.millisAt(99)),
-                ratio(a.millisAt(99.9), b.millisAt(99.9)),
-                ratio(a.maxMillis(), b.maxMillis()),
-                ratio(a.serverMicrosPerOperation(), b.serverMicrosPerOperation()),
-                ratio(a.clientMicrosPerOperation(), b.clientMicrosPerOperation()),
-                ratio((double) a.residentBytes(), (double) b.residentBytes()),
-                ratio((double) a.peakBytes(), (double) b.peakBytes()),
-                "");
-    }
-
     private static String row(Object... cells) {
         return String.format(Locale.ROOT, "%-20s %-10s %10s %9s %9s %9s %9s %9s %9s %8s %8s %8s %8s%n", cells)
                 .replaceAll(" +(\\R)", "$1");
     }
 
-    static String number(String format, double value) {
+    private static String number(String format, double value) {
         return Double.isFinite(value) ? String.format(Locale.ROOT, format, value) : "-";
-    }
-
-    private static String ratio(double a, double b) {
-        return a > 0 && b > 0 ? number("x%.2f", a / b) : "-";
     }
 
     private static String megabytes(long bytes) {

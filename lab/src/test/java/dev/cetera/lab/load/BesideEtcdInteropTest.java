@@ -38,7 +38,9 @@ class BesideEtcdInteropTest {
         assertThat(rows.stream().map(row -> row[1]).distinct()).hasSize(2);
         assertThat(rows.stream().map(row -> row[0])).hasSize(6).containsAll(WORKLOADS);
         assertThat(rows).allSatisfy(row -> assertThat(Long.parseLong(row[2])).isPositive());
-        assertThat(told.out().lines().filter(line -> line.strip().startsWith("ratio")))
-                .hasSize(WORKLOADS.size());
+        assertThat(WORKLOADS)
+                .allSatisfy(workload -> assertThat(Commands.figures(told.out()).get(workload + ": per second"))
+                        .as("both servers and their ratio")
+                        .hasSize(3));
     }
 }

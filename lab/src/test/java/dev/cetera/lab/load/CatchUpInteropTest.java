@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,13 +24,7 @@ class CatchUpInteropTest {
                 "--warm-up=0",
                 "--absence=0");
         assertThat(told.code()).as(told.err()).isZero();
-        var figures = new HashMap<String, List<Double>>();
-        told.out()
-                .lines()
-                .skip(1)
-                .forEach(line -> figures.put(
-                        line.substring(0, FigureTable.TITLE_WIDTH).strip(),
-                        Commands.numbers(line.substring(FigureTable.TITLE_WIDTH))));
+        var figures = Commands.figures(told.out());
         for (var title : List.of("join, s", "return, s", "first start on etcd's directory, s")) {
             assertThat(figures.get(title)).as(title).hasSize(3).allMatch(seconds -> seconds > 0);
         }

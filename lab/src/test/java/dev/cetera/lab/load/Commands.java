@@ -3,7 +3,9 @@ package dev.cetera.lab.load;
 import dev.cetera.lab.cluster.Program;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
@@ -30,6 +32,16 @@ final class Commands {
                 .setErr(new PrintWriter(err))
                 .execute(arguments);
         return new Told(code, out.toString(), err.toString());
+    }
+
+    /// Parses a table of figures into the numbers of each row, by the figure's name.
+    static Map<String, List<Double>> figures(String table) {
+        var figures = new LinkedHashMap<String, List<Double>>();
+        table.lines()
+                .skip(2)
+                .map(line -> line.split("\\|", 3))
+                .forEach(row -> figures.put(row[1].strip(), numbers(row[2])));
+        return figures;
     }
 
     /// The numbers in a row of a table.

@@ -65,13 +65,7 @@ class FootprintInteropTest {
         assertThat(told.code()).as(told.err()).isZero();
         assertThat(dir).isEmptyDirectory();
         var figures = new LinkedHashMap<String, Double>();
-        told.out()
-                .lines()
-                .skip(1)
-                .forEach(line -> figures.put(
-                        line.substring(0, FigureTable.TITLE_WIDTH).strip(),
-                        Commands.numbers(line.substring(FigureTable.TITLE_WIDTH))
-                                .getFirst()));
+        Commands.figures(told.out()).forEach((title, row) -> figures.put(title, row.getFirst()));
         figures.forEach((title, value) -> {
             if (title.contains("start") && title.endsWith(", s")) {
                 assertThat(value).as(title).isBetween(0.001, 60.0);

@@ -17,19 +17,22 @@ class ReportTest {
 
     @Test
     void theTableComparesTwoServers() {
-        assertThat(Report.table(List.of(ours, theirs)).lines().map(line -> line.replaceAll(" +", " ")))
+        assertThat(Report.figures(List.of(ours, theirs)).table().lines())
                 .contains(
-                        "put cetera 2,000 1.00 1.00 1.00 1.00 1.00 50.0 25.0 100 200 0",
-                        "put etcd 1,000 4.00 4.00 4.00 4.00 4.00 100.0 50.0 100 200 3",
-                        " ratio x2.00 x0.25 x0.25 x0.25 x0.25 x0.25 x0.50 x0.50 x1.00 x1.00",
-                        "errors: etcd put: 3 x UNAVAILABLE: gone");
+                        "| put: per second | 2,000 | 1,000 | 2.0 |",
+                        "| put: p99 in ms | 1.00 | 4.00 | 0.25 |",
+                        "| put: CPU per operation, µs | 50.0 | 100 | 0.5 |",
+                        "| put: peak resident memory, MB | 200 | 200 | 1.0 |");
+        assertThat(Report.errors(List.of(ours, theirs)).lines())
+                .containsExactly("errors: etcd put: 3 x UNAVAILABLE: gone");
     }
 
     @Test
     void whatIsNotKnownOfAServerIsADash() {
         var unknown = new Result("server", "put", 1_000_000_000, new Histogram(3), new TreeMap<>(), -1, 0, -1, -1);
-        assertThat(Report.table(List.of(unknown)).lines().map(line -> line.replaceAll(" +", " ")))
-                .contains("put server 0 0.00 0.00 0.00 0.00 0.00 - 0.0 - - 0");
+        assertThat(Report.row(unknown).strip().replaceAll(" +", " "))
+                .isEqualTo("put server 0 0.00 0.00 0.00 0.00 0.00 - 0.0 - - 0");
+        assertThat(Report.figures(List.of(unknown)).table()).contains("| put: peak resident memory, MB | - |");
     }
 
     @Test
@@ -44,7 +47,7 @@ class ReportTest {
     @Test
     void roundsHaveMediansAndRanges() {
         var slower = result("cetera", 1_000, 1_000_000, new TreeMap<>());
-        assertThat(Report.medians(List.of(ours, theirs, theirs, slower)))
+        assertThat(Report.figures(List.of(ours, theirs, theirs, slower)).table())
                 .contains("| put: per second | 1,500 (1,000 to 2,000) | 1,000 (1,000 to 1,000) | 1.5 |");
     }
 
@@ -55,17 +58,6 @@ class ReportTest {
         List<String> lines = Files.readAllLines(file);
         assertThat(lines).hasSize(3).allMatch(line -> line.split(",", -1).length == 15);
         assertThat(lines.get(1)).startsWith("put,cetera,2000,1.000,2000.0,1.0");
-    }
-
-    @Test
-    void thePlotIsWellFormedAndDrawsEveryResult() throws Exception {
-        String svg = Plot.svg("a < b & c", List.of(ours, theirs));
-        var document = javax.xml.parsers.DocumentBuilderFactory.newInstance()
-                .newDocumentBuilder()
-                .parse(new java.io.ByteArrayInputStream(svg.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
-        // Background, a colour sample for each server, four figures of both.
-        assertThat(document.getElementsByTagName("rect").getLength()).isEqualTo(1 + 2 + 8);
-        assertThat(svg).contains(">2,000<", ">1,000<", "a &lt; b &amp; c");
     }
 
     private static Result result(String server, int operations, long latencyNanos, Map<String, Long> errors) {
