@@ -22,8 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Alarms as any client may ask for them: whatever the request says, it must not stop the member, which would
-/// meet the same entry again at its next start.
+/// Tests alarm requests. No request may stop the member, which would replay the same entry at its next start.
 class AlarmRequestTest {
     private static final Path DB = Path.of("/db");
 

@@ -62,7 +62,7 @@ class AuthApplierTest {
         machine = new Machine();
     }
 
-    // ---- requests ----
+    // Requests
 
     private static InternalRaftRequest.Builder request() {
         return InternalRaftRequest.newBuilder();
@@ -133,7 +133,7 @@ class AuthApplierTest {
         return machine.state.accounts().now().revision();
     }
 
-    /// Access control is on, and requests are root's from here on.
+    /// Enables authentication, and sends all later requests as root.
     private void enabled() throws IOException {
         done(addUser("root", "rootpw"), give("root", "root"), enable());
         root();
@@ -154,7 +154,7 @@ class AuthApplierTest {
         return rows;
     }
 
-    // ---- what is stored ----
+    // Stored rows
 
     @Test
     void aNewDatabaseIsAtTheFirstRevision() throws IOException {
@@ -162,7 +162,7 @@ class AuthApplierTest {
         assertThat(rows(Bucket.AUTH)).containsExactly(Map.entry("authRevision", "0000000000000001"));
     }
 
-    /// The requests of the golden database, and what it has of them.
+    /// Applies the requests that produced the golden database, and compares the rows.
     @Test
     void theRowsAreThoseOfEtcdByteForByte() throws IOException {
         done(
@@ -218,7 +218,7 @@ class AuthApplierTest {
         return ByteString.copyFromUtf8(text).toByteArray();
     }
 
-    /// A hash that its proposer has made is stored as it is, by all members alike.
+    /// All members store a hash from the proposer unchanged.
     @Test
     void aPasswordThatComesHashedIsStoredAsItComes() throws IOException {
         var hashed = Base64.getEncoder().encodeToString("$2a$10$hash".getBytes(UTF_8));
@@ -240,7 +240,7 @@ class AuthApplierTest {
         assertThat(new Bcrypt(4, new SecureRandom()).matches(hash, "")).isFalse();
     }
 
-    /// Later releases keep options with a user; a member of 3.3 drops them when it writes the user anew.
+    /// Go sorts roles by their UTF-8 bytes, which differs from the order of Java's strings.
     @Test
     void aUserIsWrittenWithWhatEtcd33KnowsOfIt() throws IOException {
         done(
@@ -254,7 +254,7 @@ class AuthApplierTest {
         assertThat(user.getRolesList()).containsExactly("\uff21", "\ud83d\ude00"); // by their bytes
     }
 
-    // ---- revisions ----
+    // Revisions
 
     @Test
     void everyChangeRaisesTheRevisionByOneAndEnablingDoesNot() throws IOException {
@@ -285,7 +285,7 @@ class AuthApplierTest {
         assertThat(revision()).isEqualTo(12);
     }
 
-    // ---- refusals ----
+    // Errors
 
     @Test
     void enablingNeedsARootWithTheRootRole() throws IOException {
@@ -321,7 +321,7 @@ class AuthApplierTest {
                 .isEqualTo(Refusal.ROLE_NOT_FOUND);
     }
 
-    /// A commit that meets such a key fails, at every start again.
+    /// Committing such a key would fail, and again after every restart.
     @Test
     void aNameThatTheFileDoesNotTakeIsRefused() throws IOException {
         var longest = "\u00e9".repeat(16_384); // two bytes each
@@ -332,7 +332,7 @@ class AuthApplierTest {
         assertThat(rows(Bucket.AUTH_ROLES)).containsOnlyKeys(longest);
     }
 
-    /// As a Go member proposes what was typed in Latin-1: each question mark is a byte that is no text.
+    /// Applies a request as a Go member proposes Latin-1 input: each question mark becomes an invalid UTF-8 byte.
     private void doneInLatin(InternalRaftRequest.Builder request) throws IOException {
         byte[] data = request.build().toByteArray();
         for (int i = 0; i < data.length; i++) {
@@ -423,7 +423,7 @@ class AuthApplierTest {
                 .toList();
     }
 
-    /// The first of a key is what a later grant may replace.
+    /// The order matters because a later grant can replace only the first permission with its key.
     @Test
     void permissionsOfOneKeyStandAsGoSortsThem() throws IOException {
         done(addRole("r"), allow("r", Permission.Type.READWRITE, "b", "z"));
@@ -437,7 +437,7 @@ class AuthApplierTest {
         assertThat(granted("r")).startsWith("READ a..", "READ b..", "READWRITE b..z", "READ b..z", "READ c..");
     }
 
-    // ---- tokens ----
+    // Tokens
 
     @Test
     void aTokenIsWhatItsProposerDrewAndTheIndexOfTheEntry() throws IOException {
@@ -455,7 +455,7 @@ class AuthApplierTest {
                         InternalAuthenticateRequest.newBuilder().setName(name).setSimpleToken("letters"));
     }
 
-    // ---- who may, as the log judges it ----
+    // Permission checks at apply time
 
     @Test
     void entriesAreJudgedByTheRightsTheyWereProposedUnder() throws IOException {
@@ -477,8 +477,8 @@ class AuthApplierTest {
         assertThat(machine.refused(Machine.ask(Machine.put("k", "v")))).isEqualTo(Refusal.PERMISSION_DENIED);
     }
 
-    /// Members of etcd 3.3 apply such a transaction whoever proposed it, so this one must too; its own
-    /// clients' are refused before they get here.
+    /// etcd 3.3 members apply a nested transaction without a permission check, so this member must too. Its own
+    /// clients' requests are checked at admission.
     @Test
     void transactionsInTransactionsAreAppliedAsEtcd33AppliesThem() throws IOException {
         done(addUser("u", "x"));
@@ -491,7 +491,7 @@ class AuthApplierTest {
         assertThat(machine.refused(Machine.ask(inner))).isEqualTo(Refusal.PERMISSION_DENIED);
     }
 
-    /// Their leader ends leases in nobody's name.
+    /// An etcd 3.2 leader revokes expired leases without a user in the header.
     @Test
     void withMembersOf32NobodyLooksAtTheKeysOfALease() throws IOException {
         enabled();

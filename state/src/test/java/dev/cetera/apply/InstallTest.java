@@ -39,8 +39,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
-/// Each world has its own values, so that anything read from two of them at once shows: every value names its
-/// world and the revision that set it, and every revision sets one key.
+/// Tests snapshot installation. Each value holds the ID of its database and the revision that set it, so a read that
+/// mixes two databases is detected. Every revision sets one key.
 class InstallTest {
     private static final int KEYS = 40;
     private static final Path RECEIVED = Path.of("/received");
@@ -87,7 +87,7 @@ class InstallTest {
         return Integer.parseInt(value.substring(0, slash));
     }
 
-    /// @return the world that was seen
+    /// Reads all keys, and returns the ID of the database that they came from.
     private static int readAll(Store store) throws IOException {
         if (!(store.range(ALL) instanceof Outcome.Done<RangeResult>(var found))) {
             throw new AssertionError("the newest revision can't be read");
@@ -171,7 +171,7 @@ class InstallTest {
         };
     }
 
-    /// As the log would.
+    /// Applies the entries that follow the snapshot.
     private static void goOn(StateMachine machine, int world) throws IOException {
         for (int i = 0; i < 10; i++) {
             long revision = machine.store().view().revision() + 1;
@@ -223,7 +223,7 @@ class InstallTest {
         assertThat(readAll(member.state.store())).isEqualTo(1);
     }
 
-    /// Notes what the store shows when there are other rights.
+    /// Records the store's revision at the moment when the auth state is replaced.
     private static final class Witness implements TokenListener {
         LongSupplier revision = () -> 0;
         long seen;

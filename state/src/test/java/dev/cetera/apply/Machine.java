@@ -94,7 +94,7 @@ final class Machine {
         this(new FakeDisk(1), Long.MAX_VALUE);
     }
 
-    /// On whose account requests come from here on.
+    /// Sets the user of all later requests.
     void as(AuthInfo other) {
         authInfo = other;
     }
@@ -112,7 +112,7 @@ final class Machine {
         return entry(complete.toByteArray());
     }
 
-    /// As it stands in the log.
+    /// Applies the encoded data of a log entry.
     ApplyResult entry(byte[] data) throws IOException {
         return state.apply(new Entry(1, ++index, EntryType.NORMAL, data), 0, 0);
     }
@@ -141,7 +141,7 @@ final class Machine {
         throw new AssertionError("done");
     }
 
-    // ---- requests ----
+    // Requests
 
     static ByteString bytes(String text) {
         return ByteString.copyFromUtf8(text);

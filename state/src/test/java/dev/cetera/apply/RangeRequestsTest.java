@@ -40,7 +40,7 @@ final class RangeRequestsTest {
         return request.build();
     }
 
-    /// Step by step as etcd does it.
+    /// Computes the result with the same steps as etcd.
     private static RangeBatch.Result expected(RangeResult all, RangeRequest request) {
         var kvs = new ArrayList<>(all.kvs());
         long limit = request.getLimit() <= 0 ? Integer.MAX_VALUE : request.getLimit();

@@ -30,9 +30,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.infra.Blackhole;
 
-/// A proposal's way from where raft hands it out: decoded, applied, answered; and its share in what comes
-/// after, a commit of the file every 5,000 entries and a compaction every 20,000, which here the same thread
-/// does. 20,000 keys of 8 bytes, values of 256; nothing is synced.
+/// Measures decoding and applying a committed entry and building its response. The time includes a backend commit every
+/// 5,000 entries and a compaction every 20,000, on the same thread. There are 20,000 keys of 8 bytes with values of 256
+/// bytes; nothing is synced.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -92,7 +92,7 @@ public class StateMachineBench {
         applyAll(txns, out);
     }
 
-    /// As many as there are keys, in any order; then all is as before.
+    /// Applies as many random requests as there are keys, and then compacts, which restores the store's size.
     private void applyAll(byte[][] requests, Blackhole out) throws IOException {
         for (int i = 1; i <= KEYS; i++) {
             out.consume(apply(requests[random.nextInt(KEYS)]));

@@ -73,7 +73,7 @@ class StateMachineTest {
                         .setMemberID(member));
     }
 
-    // ---- put ----
+    // Put
 
     @Test
     void aPutTellsItsRevisionAndWhatWasThereIfAsked() throws IOException {
@@ -145,7 +145,7 @@ class StateMachineTest {
         }
     }
 
-    // ---- delete ----
+    // Delete
 
     @Test
     void aDeletionCountsAndShowsWhatItTookInKeyOrder() throws IOException {
@@ -172,7 +172,7 @@ class StateMachineTest {
         assertThat(machine.told).isEmpty();
     }
 
-    // ---- txn ----
+    // Txn
 
     @Test
     void aTransactionTakesOneRevisionAndItsOperationsSeeThoseBefore() throws IOException {
@@ -239,7 +239,7 @@ class StateMachineTest {
         assertThat(machine.told).isEmpty();
     }
 
-    /// Go members let this into the log, and end when they apply it.
+    /// Go members admit this request, and crash when they apply it.
     @Test
     void aPutThatKeepsWhatItsTransactionHasDeletedChangesNothing() throws IOException {
         machine.entry(ask(put("a", "1")));
@@ -333,7 +333,7 @@ class StateMachineTest {
         assertThat(succeeds(txn().addCompare(compare))).isFalse();
     }
 
-    /// Who applies should not wait for the disk, nor copy a value of which only the revision matters.
+    /// The applier should not wait for the disk, or copy a value when only its revision is compared.
     @Test
     void comparisonsOfNumbersReadNothingFromTheFile() throws IOException {
         machine.entry(ask(put("a", "1")));
@@ -361,7 +361,7 @@ class StateMachineTest {
         throw new AssertionError("refused");
     }
 
-    // ---- compaction ----
+    // Compaction
 
     @Test
     void aCompactionIsRefusedAtOrBelowTheLastOneAndInTheFuture() throws IOException {
@@ -380,7 +380,7 @@ class StateMachineTest {
         assertThat(machine.refused(compact(3))).isEqualTo(Refusal.COMPACTED);
     }
 
-    // ---- leases ----
+    // Leases
 
     @Test
     void leasesAreGrantedAtLeastTheMinimumAndRevokedWithTheirKeys() throws IOException {
@@ -402,7 +402,7 @@ class StateMachineTest {
         machine.done(grant(-7, 5), LeaseGrantResponse.class);
     }
 
-    // ---- alarms ----
+    // Alarms
 
     @Test
     void alarmsAreRaisedListedAndDisarmed() throws IOException {
@@ -486,7 +486,7 @@ class StateMachineTest {
         assertThat(small.state.backend().transactions()).isZero();
     }
 
-    // ---- replay ----
+    // Replay
 
     @Test
     void entriesThatTheBackendContainsAreNotAppliedTwice() throws IOException {
@@ -526,7 +526,7 @@ class StateMachineTest {
                 .hasMessage("entry 1 of the log (field 9999) holds a request that this version does not support");
     }
 
-    // ---- changes of several members at once ----
+    // ConfChangeV2
 
     private ApplyResult reconfigure(long index, String context, ConfChangeV2.Single... changes) throws IOException {
         var change = new ConfChangeV2(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyRangeSetTest {
     private record Range(byte[] key, byte[] end) {
-        /// The obvious question, asked of one key.
+        /// Returns whether this range contains a key.
         boolean has(byte[] asked) {
             if (end.length == 0) {
                 return Arrays.equals(key, asked);
@@ -105,8 +105,7 @@ class KeyRangeSetTest {
         }
     }
 
-    /// Over every key of up to two letters out of few, which are all that ranges begin or end at here, and the
-    /// keys between those.
+    /// Checks each key separately. The candidates are all possible range bounds of this test, and keys between them.
     private static boolean obviously(List<Range> granted, Range asked) {
         var inside = new ArrayList<byte[]>();
         for (var key : KEYS) {

@@ -98,7 +98,7 @@ final class EntryPayloadTest {
         var badPut = put.toByteString().concat(ByteString.copyFrom(new byte[] {0x1a, 0}));
         var op = message(2, badPut);
         var txn = message(2, op);
-        // As v2 requests they have but one odd string each, so that is what they are.
+        // These are valid v2 requests with one string field each, so they decode as v2.
         assertThat(decode(message(4, badPut))).isInstanceOf(EntryPayload.V2.class);
         assertThat(decode(message(6, txn))).isInstanceOf(EntryPayload.V2.class);
         assertThat(decode(message(6, message(2, message(4, txn))))).isInstanceOf(EntryPayload.V2.class);
@@ -113,7 +113,7 @@ final class EntryPayloadTest {
         return EntryPayload.decode(data.toByteArray());
     }
 
-    /// As deep as a Go member takes them by default.
+    /// Returns a transaction with the deepest nesting that a Go member accepts by default.
     private static TxnRequest deepTransaction() {
         var txn = TxnRequest.newBuilder();
         for (int i = 0; i < 128; i++) {
@@ -168,7 +168,7 @@ final class EntryPayloadTest {
         assertThat(payload).isNotNull();
     }
 
-    /// Anybody can have a member of Go etcd propose it, and it must not stop the others.
+    /// Any client can make a Go member propose such a name, and the entry must not stop the other members.
     @Test
     void aNameThatIsNoTextStopsNobody() throws InvalidProtocolBufferException {
         assertThat(decode("a20602" + "084d" + "f244" + "04" + "0a02fffe"))

@@ -19,7 +19,7 @@ class SortedKeysTest {
             var twin = new ArrayList<byte[]>();
             var keys = SortedKeys.NONE;
             for (var step = 0; step < 60; step++) {
-                // Mostly alike, so that their heads are alike too.
+                // Most keys share a prefix, so that their heads often tie.
                 var key = random.nextInt(8) == 0 ? bytes(random, random.nextInt(24)) : joined(beginning, random);
                 var at = Collections.binarySearch(twin, key, Arrays::compareUnsigned);
                 assertThat(keys.search(key)).as("seed %s", seed).isEqualTo(at);
@@ -52,7 +52,7 @@ class SortedKeysTest {
         return key;
     }
 
-    /// Of few values, the least and the greatest among them.
+    /// Returns bytes from a small alphabet that includes 0 and 0xff.
     private static byte[] bytes(Random random, int length) {
         var bytes = new byte[length];
         for (var i = 0; i < length; i++) {

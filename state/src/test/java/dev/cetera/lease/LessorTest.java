@@ -19,7 +19,7 @@ final class LessorTest {
 
     private final Lessor lessor = new Lessor(MIN_TTL);
 
-    /// When no other renewal is waiting.
+    /// Renews a lease for which no other renewal is pending.
     private RenewResult renew(long id, long nowNanos) {
         return lessor.renew(id, nowNanos, Long.MAX_VALUE);
     }
@@ -158,7 +158,7 @@ final class LessorTest {
         assertThat(lessor.expiredAt(7 * SECOND, 500)).containsExactly(1L);
     }
 
-    /// A renewal may have read the clock, and then have waited while others looked for ended leases.
+    /// A renewal may read the clock before the expiry check, and get the lock after it.
     @Test
     void noRenewalCountsOnceTheRevocationIsOnItsWay() {
         lessor.promote(0, 0);
@@ -171,7 +171,7 @@ final class LessorTest {
         assertThat(renew(1, 12 * SECOND)).isEqualTo(new RenewResult.Renewed(10));
     }
 
-    /// Their deletions come before all that clients ask for meanwhile.
+    /// Deleting their keys delays every client request that is queued behind the revocations.
     @Test
     void leasesWithManyKeysEndAFewAtATime() {
         var lessor = new Lessor(MIN_TTL, LeaseLimits.DEFAULTS, new AttachedKeys() {
@@ -194,7 +194,7 @@ final class LessorTest {
         for (long id = 1; id <= 10; id++) {
             lessor.grant(id, id == 1 ? 9 : 10, 0);
         }
-        // The first to end is held, and so comes after others.
+        // The earliest lease has a pending renewal, so others are revoked before it.
         assertThat(lessor.hold(1, 0, 11 * SECOND)).isTrue();
         assertThat(lessor.endAt(10 * SECOND, 500)).containsExactly(2L, 3L, 4L);
         assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(2L, 3L, 4L);
@@ -257,7 +257,7 @@ final class LessorTest {
             lessor.grant(id, id % 3 == 0 ? 60 : 61, 0);
         }
         lessor.promote(0, SECOND);
-        // Counted in every half second, on the edge of which nothing may be lost.
+        // Counts per half second, so that windows that straddle a full second are checked too.
         int before = 0;
         int inLastHalf = 0;
         for (long half = 0; half < 150; half++) {

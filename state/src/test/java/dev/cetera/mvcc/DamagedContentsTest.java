@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Records that no member writes, in a file whose pages are sound.
+/// Tests malformed records in a backend file whose pages are valid.
 class DamagedContentsTest {
     private static final Path DB = Path.of("/data/db");
 
@@ -124,7 +124,7 @@ class DamagedContentsTest {
                 Bucket.META, MetaKey.CONSISTENT_INDEX.bytes(), HexFormat.of().parseHex("8000000000000000")));
     }
 
-    /// The file no longer has what the tail still has: both must have the same hash.
+    /// The compaction removes records from the backend that the tail still has. The hash must not depend on that.
     @Test
     void withNothingAliveTheHashIsTheSameAfterARestart() throws IOException {
         var disk = new FakeDisk(1);

@@ -63,7 +63,7 @@ final class ReferenceStore {
         return null;
     }
 
-    /// What lives at a revision, by key.
+    /// Returns the keys that are live at a revision.
     Map<byte[], KeyValue> at(long at) {
         var living = new TreeMap<byte[], KeyValue>(Arrays::compareUnsigned);
         for (var change : log) {
@@ -95,7 +95,7 @@ final class ReferenceStore {
         return KeyValue.put(new byte[0], kv.createRevision(), kv.modRevision(), kv.version(), new byte[0], 0);
     }
 
-    /// The changes of one key or many, told as a watcher is told, from a revision on.
+    /// Returns all changes from a revision on, as watch events.
     List<Changes> history(long from) {
         var byMain = new TreeMap<Long, List<Event>>();
         for (var change : log) {
@@ -108,7 +108,7 @@ final class ReferenceStore {
         return all;
     }
 
-    /// The first revision from `from` on that changes a key of a range, the next one of all when none does.
+    /// Returns the first revision at or after `from` that changes a key of a range, or the next revision if none does.
     long firstChange(byte[] key, byte[] end, long from) {
         for (var change : log) {
             if (change.main >= from && isInRange(change.key, key, end)) {
@@ -124,7 +124,7 @@ final class ReferenceStore {
                 : new Event(Event.Type.PUT, change.kv);
     }
 
-    /// Null when nothing lives at that revision, where etcd's hash depends on how far a compaction has got.
+    /// Returns null if no key is live at the revision, because etcd's hash then depends on its compaction's progress.
     @Nullable
     Integer hash(long at) {
         var living = at(at);

@@ -16,8 +16,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/// What readers get out of a store of 100,000 keys in the file, 8-byte keys with 256-byte values, and some
-/// thousand in memory.
+/// Measures reads of a store with 100,000 keys in the backend and 5,000 in the tail. Keys have 8 bytes and values 256.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

@@ -50,10 +50,10 @@ class StoreModelTest {
         }
     }
 
-    /// A view some reader has kept, with what it must show for ever, or else refuse.
+    /// A view that a reader has kept, and the contents that it must return unless it fails as compacted.
     private record Past(View view, Map<byte[], KeyValue> living, List<ReferenceStore.Change> log) {}
 
-    /// A list that is being read, with what is still to come.
+    /// An open range cursor, and the key-values that it has yet to return.
     private record Reading(RangeCursor listing, Deque<KeyValue> expected) {}
 
     private static final class Life {
@@ -79,7 +79,7 @@ class StoreModelTest {
             store = restore().store();
         }
 
-        /// With other limits each time, most of them so small that a few keys make several runs of several levels.
+        /// Restores the store with random limits, mostly so small that a few keys make several runs of several levels.
         private Store.Restored restore() throws IOException {
             var index = new IndexLimits(
                     3 + random.nextInt(4),
@@ -181,7 +181,7 @@ class StoreModelTest {
                     result = answer;
                 }
             }
-            // Entries are numbered from 1; between two of them a commit may come at any time, within one never.
+            // Entries are numbered from 1. A commit may happen at any time, but never includes part of an entry.
             applied++;
             if (random.nextInt(8) == 0) {
                 backend.commit();
@@ -212,7 +212,7 @@ class StoreModelTest {
                     store.maintain();
                 }
             } catch (SimulatedCrash _) {
-                // as ordered
+                // The injected fault.
             }
             reopen(disk.crash());
         }
@@ -363,8 +363,7 @@ class StoreModelTest {
             }
         }
 
-        /// A piece of each list that is being read: whatever has happened since it was begun, it goes on with
-        /// what was there then.
+        /// Reads a chunk from each open cursor, which must still return the contents from when it was opened.
         private void readOn() throws IOException {
             for (var each : readings) {
                 for (var kv : each.listing.next(1 + random.nextInt(200))) {
@@ -432,7 +431,7 @@ class StoreModelTest {
                 seen.addAll(found.value().changes());
                 next = found.value().next();
             }
-            // At the compacted revision what is superseded within it may be gone; no client's transaction does that.
+            // Changes superseded within the compact revision may be removed. No client's transaction has such changes.
             assertThat(lastOfEachKeyAt(referenceStore.compactRevision, seen))
                     .isEqualTo(lastOfEachKeyAt(referenceStore.compactRevision, referenceStore.history(from)));
         }

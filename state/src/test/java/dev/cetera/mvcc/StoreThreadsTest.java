@@ -24,11 +24,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Readers beside an applier, a committer and a compaction. Every transaction writes every key, so a reader
-/// that saw anything but one moment would see two revisions in one answer.
+/// Runs readers concurrently with an applier, a committer and a compaction. Every transaction writes every key, so a
+/// read that is not atomic returns two revisions in one result.
 class StoreThreadsTest {
     private static final int KEYS = 30;
-    /// Rounds that each of the others gets while transactions go on.
+    /// The minimum number of iterations of each background task while transactions are applied.
     private static final int ROUNDS = 200;
 
     private static final int MOST_PENDING = 20 * KEYS;
@@ -61,7 +61,7 @@ class StoreThreadsTest {
             try {
                 for (var i = 1; rounds.availablePermits() < all.size() * ROUNDS && !done.get(); i++) {
                     apply(i);
-                    // Nor does a real applier run further ahead of its committer than a bound.
+                    // Like the real applier, stay within a bound of the committer.
                     while (backend.pendingChanges() > MOST_PENDING && !done.get()) {
                         Thread.onSpinWait();
                     }
@@ -75,7 +75,7 @@ class StoreThreadsTest {
         }
     }
 
-    /// Event loops close lists, and have others to serve.
+    /// Event loops close cursors, and must not block.
     @Test
     void whoClosesAListDoesNotWaitForWhoReadsIt() throws Exception {
         apply(1);
@@ -103,7 +103,7 @@ class StoreThreadsTest {
         void run(Random random) throws IOException;
     }
 
-    /// Does its work until the applier is done; the first [#ROUNDS] times count. A failure ends the test.
+    /// Repeats a task until the applier stops; the first [#ROUNDS] iterations count. A failure ends the test.
     private Callable<Integer> running(Work work) {
         return () -> {
             var random = new Random(1);

@@ -11,7 +11,7 @@ import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
-/// The tail between two commits of a busy member: some ten thousand changes, let go of all at once.
+/// Measures the tail of a busy member: about ten thousand changes between two commits, trimmed at once.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -32,7 +32,7 @@ public class TailBench {
         full = filled.slice();
     }
 
-    /// A change that is published; and its share in letting go of those before it.
+    /// Adds and publishes one change, including the amortized cost of trimming.
     @Benchmark
     public Tail.Slice add() {
         tail.add(++added, 0, false, kv);

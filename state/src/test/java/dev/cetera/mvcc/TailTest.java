@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class TailTest {
     private record Change(long main, int sub, KeyValue kv) {}
 
-    /// Revisions of one change and of several; let go of now and then. A slice sees its moment for ever.
+    /// Adds revisions of one or more changes, and trims at random. No slice may change afterward.
     @Test
     void slicesAgreeWithAListForEver() {
         Seeds.forEach(20, seed -> {

@@ -229,7 +229,7 @@ class BackendTest {
                 backend.commit();
                 index = 2;
             } catch (SimulatedCrash _) {
-                // as ordered
+                // The injected fault.
             }
             var disk2 = disk.crash();
             var after = Backend.open(disk2, DB);
@@ -239,7 +239,7 @@ class BackendTest {
             } else {
                 assertThat(after.get(Bucket.ALARM, bytes("later"))).isNotNull();
             }
-            // What the crash left behind is in nobody's way.
+            // A leftover temporary file does not block the next defragmentation.
             after.defragment();
             assertThat(disk2.list(DIRECTORY)).as("seed %s", seed).containsExactly("db");
         }

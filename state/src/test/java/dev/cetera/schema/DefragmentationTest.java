@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What other threads do while a defragmentation copies.
+/// Tests operations that run concurrently with a defragmentation.
 class DefragmentationTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final Path DB = DIRECTORY.resolve("db");

@@ -16,8 +16,7 @@ import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
-/// Events of puts of 8-byte keys with 256-byte values: encoded, kept, and written to who watches. An operation
-/// is one event.
+/// Measures encoding, buffering and writing put events with 8-byte keys and 256-byte values. An operation is one event.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -41,14 +40,14 @@ public class EventBench {
         page = new Events(events);
     }
 
-    /// By the applier, for every revision.
+    /// The applier's cost for each revision.
     @Benchmark
     public long append() {
         ring.append(new Changes(++revision, changed));
         return ring.newest();
     }
 
-    /// The same, with what the first watcher that it is for makes of it; the others find it made.
+    /// Also includes the encoding for the first watcher, which later watchers reuse.
     @Benchmark
     public long appendAndEncode() throws IOException {
         ring.append(new Changes(++revision, changed));
@@ -71,7 +70,7 @@ public class EventBench {
         return EncodedEvent.of(Event.Type.PUT, after, before);
     }
 
-    /// What each watcher costs beside its stream.
+    /// The cost for each watcher, excluding its transport.
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public long write() throws IOException {
@@ -79,7 +78,7 @@ public class EventBench {
         return sink.bytes;
     }
 
-    /// Takes bytes as a frame would: with a copy.
+    /// Copies the bytes, as writing a frame would.
     private static final class Sink extends OutputStream {
         private final byte[] frame = new byte[64 << 10];
         private int at;

@@ -51,8 +51,8 @@ class KeyMatcherTest {
         };
     }
 
-    /// Short keys of few letters, so that ranges meet, nest and coincide; bytes above 127 come after those
-    /// below.
+    /// Returns a short key from a small alphabet, so that ranges touch, nest and coincide. Bytes above 127 test the
+    /// unsigned order.
     private static byte[] someKey(Random random) {
         var key = new byte[1 + random.nextInt(2)];
         for (int i = 0; i < key.length; i++) {
@@ -61,7 +61,7 @@ class KeyMatcherTest {
         return key;
     }
 
-    /// In the order of priorities that anybody could work out from a seed.
+    /// Inserts the ranges in the order that would degrade a treap whose priorities come from a known seed.
     @Test
     void noOrderOfRangesMakesTheTreeDeep() {
         var random = new SplittableRandom(1);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class KeysOfOneHashTest {
     private static final int BLOCKS = 5;
 
-    /// Of two bytes (a, b) the hash is that of (a + 1, b - 31): all these keys have the same.
+    /// Returns keys with equal hash codes: the byte pairs (a, b) and (a + 1, b - 31) hash alike.
     private static byte[] key(int number) {
         var key = new byte[2 * BLOCKS];
         int rest = number;

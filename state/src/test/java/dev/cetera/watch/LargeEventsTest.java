@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Deletions are short, and what they show of before may be long: it counts for what is held at once.
+/// Tests that previous values count against the memory limits: a delete event is short, but its `prev_kv` may be long.
 final class LargeEventsTest {
     private static final int KEYS = 100;
     private static final int VALUE_BYTES = 10_000;
@@ -143,7 +143,7 @@ final class LargeEventsTest {
         assertThat(clients).allMatch(client -> client.last().events().count() == 11);
     }
 
-    /// Short events are copied for each response that is not the same.
+    /// Short events are copied into each distinct response.
     @Test
     void copiesOfShortEventsShareItToo() throws IOException {
         var hub = hub(KEYS * 40);

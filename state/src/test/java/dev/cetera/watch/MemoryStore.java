@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A store with its whole past in a list: what watchers see of it is obvious. Guarded by itself.
+/// A reference store that keeps its complete history in memory. Guarded by its own lock.
 final class MemoryStore implements HistorySource {
     private static final byte[] NONE = {};
 
-    /// Everything that ever happened, never compacted.
+    /// All changes, never compacted.
     private final TreeMap<Long, Changes> everything = new TreeMap<>();
-    /// What a compaction has left of it.
+    /// The changes that compactions have retained.
     private final TreeMap<Long, Changes> kept = new TreeMap<>();
 
     private final Map<String, KeyValue> current = new LinkedHashMap<>();
@@ -35,7 +35,7 @@ final class MemoryStore implements HistorySource {
         return revision;
     }
 
-    /// Applies one transaction: a null value deletes. Without effect it answers null.
+    /// Applies one transaction, in which a null value deletes a key. Returns null if nothing changed.
     synchronized @Nullable Changes apply(Map<String, @Nullable String> ops) {
         long next = revision + 1;
         var events = new ArrayList<Event>();
@@ -71,7 +71,7 @@ final class MemoryStore implements HistorySource {
         return changes;
     }
 
-    /// Keeps of every key the newest change up to `at`, of a deletion only one that is exactly there.
+    /// Keeps each key's newest change up to the revision. A deletion is kept only if it is exactly at that revision.
     synchronized void compact(long at) {
         if (at <= compacted || at > revision) {
             throw new IllegalArgumentException("compaction at " + at);
@@ -153,7 +153,7 @@ final class MemoryStore implements HistorySource {
         return kv.modRevision() - 1 < compacted ? null : trulyBefore(kv);
     }
 
-    /// As [#before], had there never been a compaction.
+    /// Like [#before], but ignores compactions.
     synchronized @Nullable KeyValue trulyBefore(KeyValue kv) {
         var key = text(kv.key());
         for (var changes :
@@ -167,7 +167,7 @@ final class MemoryStore implements HistorySource {
         return null;
     }
 
-    /// All events from a revision on that a spec asks for.
+    /// Returns all events from a revision on that match a spec.
     synchronized List<Event> expected(WatchSpec spec, long from) {
         var list = new ArrayList<Event>();
         for (var changes : everything.tailMap(from, true).values()) {

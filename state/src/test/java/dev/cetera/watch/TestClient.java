@@ -8,19 +8,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A stream's other end that takes as many responses as a test lets it.
+/// The client side of a watch stream, with flow control that the test sets.
 final class TestClient implements WatchSink {
     final List<Response> received = new ArrayList<>();
     Consumer<Response> onResponse = _ -> {};
-    /// Responses that it still takes before it is full.
+    /// The number of responses that it accepts before it becomes unwritable.
     int room = Integer.MAX_VALUE;
     int requestsAllowed;
     long maxEventBytes = Long.MAX_VALUE;
     final List<Long> tooLarge = new ArrayList<>();
-    /// The size of the largest piece that it was given at once.
+    /// The size of the largest response or part that it has received.
     long largestPiece;
 
-    /// Whether a transfer may be sending, which reads a part while there is room and sends it regardless.
+    /// Whether a transfer is active, which may send a part after the stream has become unwritable.
     BooleanSupplier isTransferring = () -> false;
 
     private @Nullable Response lastFragment;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class WatchHubModelTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1500);
     private static final int STEPS = 250;
-    /// Five changes with the values before them, encoded.
+    /// The encoded size of five changes with their previous values.
     private static final int LARGEST_REVISION = 1_000;
 
     @Test
@@ -31,13 +31,13 @@ class WatchHubModelTest {
         }
     }
 
-    /// One watcher as its client knows it.
+    /// The client's state of one watcher.
     private static final class Twin {
         final WatchSpec spec;
         long start;
         boolean ended;
         boolean cancelAsked;
-        /// A client may cancel it still, and is answered once.
+        /// The client may still cancel it, and then gets one response.
         boolean endedByItself;
         final List<DecodedEvent> seen = new ArrayList<>();
 
@@ -56,7 +56,7 @@ class WatchHubModelTest {
 
         boolean closed;
         boolean hasAskedForProgress;
-        /// The newest revision when it was asked for; -1 when that has been answered.
+        /// The newest revision at the pending progress request; -1 if none is pending.
         long progressAskedAt = -1;
 
         Line(WatchHub hub) {
@@ -64,7 +64,7 @@ class WatchHubModelTest {
             client.isTransferring = () -> stream.transfer != null;
         }
 
-        /// Whether it has watches, and all of them begin later than with the next revision.
+        /// Returns whether the stream has watchers, and all of them start after the next revision.
         boolean onlyWaits(long revision) {
             var going = twins.values().stream().filter(twin -> !twin.ended).toList();
             return !going.isEmpty() && going.stream().allMatch(twin -> twin.start > revision + 1);
@@ -285,7 +285,7 @@ class WatchHubModelTest {
             }
         }
 
-        /// Everybody reads again, until nothing moves any more.
+        /// Makes all clients writable, and runs the hub until it is idle.
         private void settle() throws IOException {
             while (!unread.isEmpty()) {
                 readPage();
@@ -331,7 +331,7 @@ class WatchHubModelTest {
             assertThat(hub.ranges()).isBetween(watchers == 0 ? 0 : 1, (int) watchers);
         }
 
-        // ---- what a client is told ----
+        // Response checks
 
         private void receive(Line line, Response response) {
             assertThat(line.closed).as("sent to a closed stream").isFalse();
@@ -429,7 +429,7 @@ class WatchHubModelTest {
             }
         }
 
-        /// Its client would take up again from there.
+        /// The client would resume its watch from this revision.
         private void assertBookmark(Twin twin, long revision) {
             if (!twin.ended) {
                 assertThat(revision).isGreaterThanOrEqualTo(twin.start - 1);
@@ -448,7 +448,7 @@ class WatchHubModelTest {
             }
         }
 
-        /// Only a watcher that had not been given everything before the compaction ends by it.
+        /// A compaction may cancel only a watcher that has not advanced past the compact revision.
         private void assertLost(Twin twin, long compactRevision) {
             assertThat(twin.start).isLessThan(compactRevision);
             boolean toldMore = store.expected(twin.spec, twin.start).stream()

@@ -249,7 +249,7 @@ class WatchHubStoreTest {
         }
     }
 
-    /// How many it takes to bring a new watch of a directory from the first change to the present.
+    /// Returns the number of pages that a new watch of a prefix needs to catch up from the first revision.
     private static int pages(WatchHub hub, TestClient client, String directory) throws IOException {
         var stream = hub.open(client, 0);
         client.useRequest();
