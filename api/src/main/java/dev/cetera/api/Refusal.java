@@ -3,8 +3,8 @@ package dev.cetera.api;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 
-/// The errors with which a member rejects a request, with etcd 3.3's message and gRPC status code. Clients identify an
-/// error by its message, so the messages are part of the wire contract.
+/// The errors with which a member rejects a request, with etcd 3.3's message and gRPC status code: the errors of etcd's
+/// `rpctypes` package. Clients identify an error by its message, so the messages are part of the wire contract.
 public enum Refusal {
     EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
     KEY_NOT_FOUND(Code.INVALID_ARGUMENT, "etcdserver: key not found"),

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What must hold whatever happens. Knows the whole history, as no member does; any breach is an
-/// [AssertionError]. Confined to the test's thread.
+/// Checks Raft's safety invariants against the history of the whole cluster. A violation throws an [AssertionError].
+/// Confined to the test's thread.
 final class Checker {
     private record Place(long term, long index) {}
 
@@ -30,7 +30,7 @@ final class Checker {
     private final Map<Question, Long> questions = new HashMap<>();
     private final Map<Long, Long> looked = new HashMap<>();
 
-    /// How long the log of a term's leader was when it was last seen to lead.
+    /// By term, the leader's last index at the latest check.
     private final Map<Long, Long> leadersLast = new HashMap<>();
 
     private long committed;
@@ -45,14 +45,13 @@ final class Checker {
         this.trust = trust;
     }
 
-    /// Whether all members are honest. If not, nothing that takes several of them can be promised, nor
-    /// checked.
+    /// Whether all messages come from correct members. If not, invariants that span members are not checked.
     enum Trust {
         FULL,
         NONE
     }
 
-    /// What has happened, to see whether a run was worth it.
+    /// Event counts, which show whether a run covered enough.
     record Tally(long committed, int answers, int leaders, int restored, int overwritten, int joint, int pairs) {
         static final Tally NONE = new Tally(0, 0, 0, 0, 0, 0, 0);
 
@@ -76,7 +75,7 @@ final class Checker {
         return committed;
     }
 
-    /// Whether a configuration change was ever written at this place.
+    /// Whether a configuration change was ever written at this term and index.
     boolean isChange(long term, long index) {
         var content = written.get(new Place(term, index));
         return content != null && content.entry().type() != EntryType.NORMAL;
@@ -116,8 +115,7 @@ final class Checker {
         }
     }
 
-    /// Log matching: the same place holds the same entry after the same predecessor, in every log that ever
-    /// was.
+    /// Log matching: in all logs, the same term and index hold the same entry, after an entry of the same term.
     void written(FakeMember member, Ready.Write write) {
         if (trust == Trust.NONE) {
             return;
@@ -152,7 +150,7 @@ final class Checker {
         checkCommitted(member, status);
     }
 
-    /// One leader per term, it has all that earlier terms committed, and its log only grows.
+    /// Checks election safety, leader completeness and leader append-only.
     private void leads(FakeMember member, Status status) {
         Long last = leadersLast.put(status.term(), status.lastIndex());
         require(last == null || last <= status.lastIndex(), "leader " + member.id + " shortens its log");
@@ -169,7 +167,7 @@ final class Checker {
         }
     }
 
-    /// What is committed for the first time is durable on a quorum of the disks.
+    /// Checks that newly committed entries are durable on a quorum.
     private void commits(FakeMember member, Status status) {
         for (long index = committed + 1; index <= status.commit(); index++) {
             committedTerms.put(index, member.raft().termAt(index));
@@ -190,7 +188,7 @@ final class Checker {
         long having = voters.stream()
                 .filter(id -> cluster.member(id).hasDurable(index, term))
                 .count();
-        // The entries that a cluster is founded with are committed before anybody votes.
+        // Bootstrap entries are committed before there are voters.
         require(
                 voters.isEmpty() || having > voters.size() / 2,
                 "entry " + index + " of term " + term + " is committed and durable on " + having + " of " + voters);
@@ -213,7 +211,7 @@ final class Checker {
                         + term);
     }
 
-    /// All members apply the same, and nothing before it is durable with them.
+    /// Checks that all members apply the same entries, and only once they are locally durable.
     void applied(FakeMember member, Entry entry) {
         if (trust == Trust.NONE) {
             return;
@@ -241,7 +239,7 @@ final class Checker {
         require(before == null || before == member.digest, "state of " + member.id + " differs at " + member.applied);
     }
 
-    /// A read sees all that was committed before it was asked for.
+    /// Records the commit index, which the request's read index must not be below.
     void asked(FakeMember member, long requestId) {
         questions.put(new Question(member.id, requestId), committed);
     }

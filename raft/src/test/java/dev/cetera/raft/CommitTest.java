@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// How far a leader commits, beside a slow and obvious version of the rule, in configurations of all shapes.
+/// Compares the leader's commit index with a reference model, in random configurations.
 final class CommitTest {
     private static final int SEEDS = 1500;
 
@@ -79,7 +79,7 @@ final class CommitTest {
                 switch (random.nextInt(4)) {
                     case 0 -> raft.propose(IsolatedMember.DATA);
                     case 1 -> {
-                        // The leader's own disk takes its time.
+                        // The leader's own writes complete late.
                         if (pending != null) {
                             raft.persisted(pending.done());
                             has.put(1L, pending.done().index());

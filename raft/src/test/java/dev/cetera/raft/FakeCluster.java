@@ -13,23 +13,23 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/// Members over a network in memory. Nothing happens by itself: the test ticks, delivers, persists and
-/// applies. After each step the [Checker] looks at what was touched. Confined to the test's thread.
+/// Members connected by an in-memory network. The test drives all ticks, deliveries, writes and applies. After each
+/// step, the [Checker] checks the affected member. Confined to the test's thread.
 final class FakeCluster {
     final Checker checker;
     final List<Message> inFlight = new ArrayList<>();
     private final TreeMap<Long, FakeMember> members = new TreeMap<>();
 
-    /// Told of everything that happens, for transcripts.
+    /// Receives every event, for transcripts.
     @Nullable
     Consumer<String> witness;
 
     private final Map<Long, String> stances = new HashMap<>();
 
-    /// Whether the way from one member to another is cut.
+    /// Whether messages from one member to another are dropped.
     BiPredicate<Long, Long> cut = (from, to) -> false;
 
-    /// What becomes of messages on their way; null for those that get lost.
+    /// Transforms a message in transit, or returns null to drop it.
     @FunctionalInterface
     interface Fate {
         @Nullable
@@ -61,7 +61,7 @@ final class FakeCluster {
         checker = new Checker(this, trust);
     }
 
-    /// A founding member starts with the entries that add all founders; any other with nothing.
+    /// Adds a member. An initial member starts with the bootstrap entries, any other with an empty log.
     void add(RaftConfig config, long... founders) {
         List<Entry> log = LongStream.range(0, founders.length)
                 .mapToObj(i -> new Entry(
@@ -121,7 +121,7 @@ final class FakeCluster {
         }
     }
 
-    /// Takes the message off the network, and hands it over if it gets through.
+    /// Removes a message from the network, and delivers it unless it is dropped.
     void deliver(int position) {
         var message = inFlight.remove(position);
         var to = members.get(message.to());
@@ -149,7 +149,7 @@ final class FakeCluster {
         }
     }
 
-    /// Lets everything that is under way come to its end: writes, messages, applying. No time passes.
+    /// Completes all pending writes, deliveries and applies, without ticks.
     void settle() {
         boolean busy = true;
         while (busy) {

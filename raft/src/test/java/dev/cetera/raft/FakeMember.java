@@ -13,19 +13,19 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One member: the machine, a disk that keeps what was written in order up to the crash, and a state machine
-/// that is nothing but a digest of what was applied. Confined to the test's thread.
+/// One member: a [Raft], a disk that persists writes in order until a crash, and a state machine that is a digest of
+/// the applied entries. Confined to the test's thread.
 final class FakeMember {
-    /// How the shell around the machine breaks its contract.
+    /// A deliberate violation of the caller's contract with [Raft].
     enum Sabotage {
         NONE,
-        /// Reports writes as durable as soon as they are handed out.
+        /// Reports writes as durable as soon as they are issued.
         REPORTS_TOO_EARLY,
-        /// Sends what waits for a write before it is durable.
+        /// Sends the messages that depend on a write before it is durable.
         SENDS_TOO_EARLY
     }
 
-    /// What the state machine works off, in order.
+    /// A task for the state machine. Tasks run in order.
     private sealed interface Work {
         record Apply(Entry entry) implements Work {}
 
@@ -38,7 +38,7 @@ final class FakeMember {
     private RaftConfig config;
     private @Nullable Raft raft;
 
-    // ---- the disk ----
+    // Disk
     HardState hardState;
     Snapshot snapshot = new Snapshot(SnapshotMeta.NONE, ByteBuffer.allocate(8).array());
     final List<Entry> entries = new ArrayList<>();
@@ -55,7 +55,7 @@ final class FakeMember {
 
     private @Nullable LogOutline older;
 
-    // ---- the state machine ----
+    // State machine
     private final ArrayDeque<Work> work = new ArrayDeque<>();
     long applied;
     long digest;
@@ -84,10 +84,10 @@ final class FakeMember {
         return config;
     }
 
-    // ---- life ----
+    // Lifecycle
 
-    /// Everything that was not written is gone. Of the outstanding writes the first `kept` made it to the
-    /// disk, and of the next one the first `tornEntries` entries without the hard state.
+    /// Loses all volatile state. The first `kept` outstanding writes reach the disk, and so do the first `tornEntries`
+    /// entries of the next one, without its hard state.
     void crash(int kept, int tornEntries) {
         for (int i = 0; i < kept && !outstanding.isEmpty(); i++) {
             put(outstanding.removeFirst());
@@ -108,7 +108,7 @@ final class FakeMember {
     }
 
     void restart(StateAfterCrash state, long seed) {
-        // The state of a later point is only of use when the log goes on from there.
+        // State that is older than the snapshot cannot be used, because the log starts after the snapshot.
         if (state == StateAfterCrash.LOST || applied < snapshot.meta().index()) {
             applied = snapshot.meta().index();
             digest = ByteBuffer.wrap(snapshot.data()).getLong();
@@ -148,7 +148,7 @@ final class FakeMember {
         cluster.touched(this);
     }
 
-    // ---- effects ----
+    // Processing raft's output
 
     void work() {
         while (raft != null && raft.hasReady()) {
@@ -214,7 +214,7 @@ final class FakeMember {
         }
     }
 
-    /// The oldest outstanding write becomes durable; its messages leave.
+    /// Makes the oldest outstanding write durable, and sends its messages.
     void persistOne() {
         var write = outstanding.removeFirst();
         put(write);
@@ -308,7 +308,7 @@ final class FakeMember {
                 || conf.learners().contains(id);
     }
 
-    /// Takes a snapshot of the state and forgets the log except for `keep` entries.
+    /// Takes a snapshot and compacts the log, except for `keep` entries.
     void compact(long keep) {
         boolean installing = applied < raft().firstIndex() - 1;
         if (applied > snapshot.meta().index() && work.isEmpty() && outstanding.isEmpty() && !installing) {
@@ -328,7 +328,7 @@ final class FakeMember {
         return ByteBuffer.allocate(Long.BYTES).putLong(digest).array();
     }
 
-    // ---- configuration changes, as text: +4 adds, ?4 adds a learner, -4 removes ----
+    // Configuration changes as text: +4 adds a voter, ?4 adds a learner, -4 removes a member
 
     static byte[] encode(ConfChange.Type type, long nodeId) {
         String sign = switch (type) {
@@ -351,9 +351,8 @@ final class FakeMember {
         return new ConfChange(0, type, Long.parseLong(text.substring(1)), new byte[0]);
     }
 
-    /// Several, with a comma in between: `+4,-1`. Before them stands `!` for a joint configuration that is
-    /// left on demand, `~` for one that is left by itself, nothing if their number decides. Nothing at all
-    /// leaves one.
+    /// Parses comma-separated changes, such as `+4,-1`. The prefix `!` selects an explicit joint configuration, `~` an
+    /// implicit one, and no prefix the automatic transition. Empty text leaves a joint configuration.
     static ConfChangeV2 decodeV2(byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);
         if (text.isEmpty()) {

@@ -11,14 +11,13 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// A cluster at work into which somebody throws messages of every type with any content. Who lies well can
-/// make members disagree; but no message makes a member throw, forget its term or its vote, take back what it
-/// has committed, or apply anything out of order.
+/// Injects random messages of every type into a running cluster. A plausible forgery can make members diverge, but no
+/// message makes a member throw, lose its term or vote, change a committed entry, or apply out of order.
 final class HostileMessagesTest {
     private static final int SEEDS = 300;
     private static final int STEPS = 1000;
 
-    /// What one member must not go back on.
+    /// The state of one member that must never be reverted.
     private static final class Memory {
         long term;
         long vote;
@@ -145,7 +144,7 @@ final class HostileMessagesTest {
         }
         memory.term = member.hardState.term();
         memory.vote = member.hardState.vote();
-        // A crash may take back the knowledge that something is committed, but not what was.
+        // A crash may lower the commit index, but never changes a committed entry.
         for (long index = member.raft().firstIndex(); index <= Math.min(now.commit(), memory.commit); index++) {
             Long term = memory.committedTerms.get(index);
             assertThat(term == null || term == member.raft().termAt(index))
@@ -161,7 +160,7 @@ final class HostileMessagesTest {
         memory.commit = Math.max(memory.commit, durable);
     }
 
-    // ---- any message ----
+    // Random messages
 
     private static Message message(FakeMember to, Random random) {
         var now = to.raft().status();

@@ -63,7 +63,7 @@ final class IsolatedMember {
         return new Message.AppendAccepted(1, from, term, index);
     }
 
-    /// What it says to a message that it must not object to.
+    /// Delivers a message that must be accepted, and returns the messages sent in response.
     List<Message> hears(Message message) {
         var stepError = raft.step(message);
         if (stepError != null) {
@@ -72,7 +72,7 @@ final class IsolatedMember {
         return settle();
     }
 
-    /// What it says after it has written and applied all that there is.
+    /// Completes all writes and applies, and returns the messages sent.
     List<Message> settle() {
         var sent = new ArrayList<Message>();
         while (raft.hasReady()) {
@@ -114,7 +114,7 @@ final class IsolatedMember {
         throw new AssertionError("no election: " + raft.status());
     }
 
-    /// Has it elected by all voters; it has then told its first entry to everybody.
+    /// Makes this member the leader. On return it has sent its first entry to all peers.
     IsolatedMember leads() {
         raft.campaign();
         settle();
@@ -141,7 +141,7 @@ final class IsolatedMember {
         return raft.status().role();
     }
 
-    /// The terms of the entries after the snapshot that it has begun with.
+    /// Returns the terms of the entries in the log.
     List<Long> terms() {
         var terms = new ArrayList<Long>();
         for (long index = raft.firstIndex(); index <= raft.lastIndex(); index++) {

@@ -47,7 +47,7 @@ final class MessageValidatorTest {
         refuses(member, Reason.OWN_IDENTITY, voteRequest(1, 9, 8, 9));
         refuses(member, Reason.OWN_IDENTITY, append(1, 9, 2, 2, 2));
         refuses(member, Reason.OWN_IDENTITY, vote(1, member.term()));
-        // Its own question that comes back after a change of leaders is none.
+        // Its own ReadIndex request may return to it after a leader change.
         assertThat(member.raft.step(new Message.ReadIndex(1, 1, new byte[8]))).isNull();
     }
 

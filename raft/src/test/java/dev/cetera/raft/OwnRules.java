@@ -25,7 +25,7 @@ final class OwnRules implements FakeCluster.Observer {
         PROPOSAL_FORWARDED_AGAIN
     }
 
-    /// What has happened to the leader of one term.
+    /// The observed state of one term's leader.
     private static final class Leadership {
         long ticks;
 

@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// What the Raft paper claims of whole clusters: the five properties of Figure 3, the hard case of Figure 8,
-/// and changes of membership (§6). [SimulationTest] looks for the five under any trouble; here each stands in
-/// the situation that would break it.
+/// Tests the Raft paper's claims about whole clusters: the five properties of Figure 3, the case of Figure 8, and
+/// membership changes (§6). [SimulationTest] checks the five under random faults; here each has a scenario that could
+/// violate it.
 final class PaperClusterTest {
     private final FakeCluster cluster = new FakeCluster();
 
-    /// Without leases, so that whoever is told to campaigns and is heard; entries travel one by one.
+    /// Bootstraps a cluster without CheckQuorum, so that no leader lease blocks a campaign. Each append has one entry.
     private void found(long... ids) {
         for (long id : ids) {
             cluster.add(config(id), ids);
@@ -165,11 +165,11 @@ final class PaperClusterTest {
         cluster.member(1).raft().propose(data("of S1"));
         cluster.settle();
         cluster.member(1).crash(0, 0);
-        // (b) S5 is elected by S3 and S4 and gets its entry to nobody.
+        // (b) S5 is elected by S3 and S4 and replicates its entry to no peer.
         cluster.fate = message -> message instanceof Message.Append ? null : message;
         elect(5);
         cluster.member(5).crash(0, 0);
-        // (c) S1 leads again and brings the old entry to S3, but none of its new term to anybody.
+        // (c) S1 leads again and replicates the old entry to S3, but no entry of its new term.
         heal();
         cluster.fate = PaperClusterTest::withoutEntriesOfItsTerm;
         cluster.member(1).restart(FakeMember.StateAfterCrash.KEPT, 7);
@@ -321,7 +321,7 @@ final class PaperClusterTest {
         assertThat(leader.raft().status()).matches(now -> now.role() == Role.LEADER && now.term() == term);
     }
 
-    // ---- a pair, where each needs the other ----
+    // ---- two voters ----
 
     @Test
     void whoStaysOfTwoGoesOnAloneAlthoughTheOtherStopsAsSoonAsItKnows() {
@@ -335,7 +335,7 @@ final class PaperClusterTest {
             while (goes.hasWork()) {
                 goes.applyOne();
             }
-            // The one that stays writes nothing unless the other waits for it.
+            // The remaining voter persists a write only when the other one waits for it.
             if (cluster.inFlight.isEmpty() && !goes.removed) {
                 stays.work();
                 stays.persistAll();
@@ -366,7 +366,7 @@ final class PaperClusterTest {
         first.persistAll();
         first.work();
         first.applyOne();
-        // The newcomer gets the log and never hears what of it is committed; the other one's disk lags.
+        // The new member gets the entries but not the commit index, and the leader's disk lags.
         first.raft().propose(data("ahead of its disk"));
         for (int turn = 0; turn < 20; turn++) {
             first.work();

@@ -11,8 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/// The rules of Figures 2 and 13 of the Raft paper, each by its words, and what its text claims beside them.
-/// Where etcd answers with silence instead of "false", so do we. The logs here begin after a snapshot at 1/1.
+/// Tests the rules of Figures 2 and 13 of the Raft paper, and related claims of its text. Where etcd sends no response
+/// instead of "false", so does Cetera. The logs begin after a snapshot at 1/1.
 final class PaperTest {
     private static Message.VoteReply voted(long to, long term) {
         return new Message.VoteReply(to, 1, term, Message.VoteKind.VOTE, true);

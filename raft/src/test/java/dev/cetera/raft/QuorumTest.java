@@ -64,7 +64,7 @@ final class QuorumTest {
         }
     }
 
-    /// Won when it is won even if all who are silent say no; lost when it is lost even if they all say yes.
+    /// A vote is won even if all missing votes are no, or lost even if they are all yes; otherwise it is pending.
     private static Quorum.VoteResult obviousVerdict(ConfState conf, Map<Long, Quorum.Vote> answers) {
         if (winsWith(conf, answers, List.of(Quorum.Vote.YES))) {
             return Quorum.VoteResult.WON;

@@ -12,14 +12,13 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.infra.Blackhole;
 
-/// An entry's way through the machine: proposed or received, handed out to be written and sent, acknowledged,
-/// committed, handed out to be applied. An operation is one entry; the disk, the peers and the state machine
-/// answer at once.
+/// Measures raft's work for an entry, from proposal or receipt to delivery for applying. An operation is one entry. The
+/// disk, the peers and the state machine respond immediately.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class RaftBench {
-    /// As many entries as gather during a sync under load.
+    /// The number of entries that accumulate during an fsync under load.
     static final int BATCH = 64;
 
     /// A log in memory as long as a member's, so that an entry lives as long as it would there.
@@ -76,7 +75,7 @@ public class RaftBench {
         follower.hear(out);
     }
 
-    /// Member 1, and what answers it.
+    /// Member 1, with simulated peers, disk and state machine.
     private static final class Machine {
         final Raft raft;
         private final long term;

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/// What the scenarios don't show: recovery, contracts of the calls, and the shape of [Ready].
+/// Tests what the scenarios do not cover: recovery, the contracts of the calls, and the contents of [Ready].
 final class RaftTest {
     private static final SnapshotMeta ALONE = new SnapshotMeta(10, 2, ConfState.of(List.of(1L)));
 
@@ -30,7 +30,7 @@ final class RaftTest {
         return Objects.requireNonNull(ready.write());
     }
 
-    /// Takes what is ready, reports it durable and applied, until nothing is left.
+    /// Reports all pending work as durable and applied.
     private static void settle(Raft raft) {
         while (raft.hasReady()) {
             var ready = raft.ready();
@@ -312,7 +312,7 @@ final class RaftTest {
         assertThat(member.role()).isEqualTo(Role.FOLLOWER);
     }
 
-    /// Made after it, the change would count for newer than the snapshot.
+    /// Otherwise the older change would be applied on top of the snapshot's configuration.
     @Test
     void aSnapshotDoesNotOvertakeAChangeOfTheMembers() {
         var raft = IsolatedMember.withLog().raft;
@@ -407,7 +407,7 @@ final class RaftTest {
         return raft;
     }
 
-    /// Whoever asked may lead by now, or be removed.
+    /// The requester may have become the leader, or have been removed.
     @Test
     void aQuestionForAnIndexThatAnotherMemberAskedIsNotPassedOn() {
         var raft = follower();
@@ -421,7 +421,7 @@ final class RaftTest {
                 .containsExactly(new Message.ReadIndex(2, 1, ReadOnlyQueue.encode(7)));
     }
 
-    /// What is on the way is bounded by the number of messages.
+    /// The transport limits the number of queued messages.
     @Test
     void whatManyProposeAtOnceIsForwardedInFewMessages() {
         var raft = follower();

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/// Behaviour as readable scripts. A difference is either a mistake or to be written into the script.
+/// Replays the scenario scripts. A difference is either a bug or a change that the script must record.
 final class ScenarioTest {
     @TestFactory
     Stream<DynamicTest> scenarios() {

@@ -14,8 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Whole clusters under bad luck of all kinds, each from one seed. A failure names the seed; `run(seed, ...)`
-/// replays it.
+/// Simulates clusters under random faults, each from one seed. A failure names the seed; `run(seed, ...)` replays it.
 final class SimulationTest {
     private static final int SEEDS = 2000;
     private static final int STEPS = 1500;
@@ -78,7 +77,7 @@ final class SimulationTest {
             simulation.cluster.member(id).sabotage = sabotage;
             simulation.cluster.member(id).evicts = evicts;
         }
-        // Half of the clusters are at work before the trouble begins.
+        // Half of the clusters have a leader before the faults begin.
         if (random.nextBoolean()) {
             simulation.cluster.settle();
             simulation.cluster.member(1).raft().campaign();
@@ -207,7 +206,7 @@ final class SimulationTest {
                     rules.apply(fast);
                 }
                 if (changes && random.nextBoolean()) {
-                    // It crashes before the others hear of the commit.
+                    // It crashes before the others learn of the commit.
                     for (int i = cluster.inFlight.size() - 1; i >= 0; i--) {
                         if (cluster.inFlight.get(i).from() == fast.id) {
                             cluster.lose(i);
@@ -265,7 +264,7 @@ final class SimulationTest {
         }
     }
 
-    /// It comes to the wrong member, or back to the one that sent it.
+    /// Delivers the message to the wrong member, which may be its sender.
     private void misdirect(Message message, Random random) {
         var member = cluster.member(1 + random.nextInt(6));
         if (member.isUp() && member.id != message.to()) {
@@ -273,8 +272,7 @@ final class SimulationTest {
         }
     }
 
-    /// The network remembers a message and delivers it once more at some time, however much has happened
-    /// since.
+    /// Saves a message, to deliver a duplicate at an arbitrary later time.
     private void replayLater(Message message, Random random) {
         if (old.size() < 20) {
             old.add(message);
@@ -290,7 +288,7 @@ final class SimulationTest {
                 raft.propose(("p" + ++proposals).getBytes(StandardCharsets.UTF_8));
             }
         } else if (dice < 960) {
-            // Those that wrongly believe that they lead are the ones to ask.
+            // Stale leaders are the most likely to serve a stale read.
             var asked = anyLeaderOr(member, random);
             cluster.checker.asked(asked, ++requests);
             asked.raft().readIndex(requests);
@@ -341,7 +339,7 @@ final class SimulationTest {
         return new String(encoded, StandardCharsets.UTF_8);
     }
 
-    /// Who leaves for good is not added again.
+    /// A member that stops after its removal is never added again.
     private boolean mayBeMade(String change) {
         if (removedLeave && change.startsWith("-")) {
             removed.add(Long.parseLong(change.substring(1)));
@@ -349,8 +347,7 @@ final class SimulationTest {
         return change.startsWith("-") || !removed.contains(Long.parseLong(change.substring(1)));
     }
 
-    /// A removed member stops at once and never comes back, unless it leads: then it sees to it first that
-    /// another one does.
+    /// A removed member stops permanently. A removed leader first transfers leadership.
     private void leave(FakeMember member) {
         if (removedLeave
                 && member.isUp()
@@ -384,7 +381,7 @@ final class SimulationTest {
                 cluster.cut = (from, to) -> ((mask >> from) & 1) != ((mask >> to) & 1);
             }
             case 3 -> {
-                // The leader alone is cut off, which makes for logs that contradict each other.
+                // Partition only the leader, which causes conflicting logs.
                 var leader = cluster.leader();
                 long id = leader == null ? 1 : leader.id;
                 cluster.cut = (from, to) -> from == id || to == id;
@@ -408,8 +405,7 @@ final class SimulationTest {
         rules.restarted(member);
     }
 
-    /// When the troubles are over there is a leader again, and what is proposed is applied by all who belong
-    /// to it.
+    /// Ends all faults, and checks that a leader is elected and that all members apply a new proposal.
     private void recover(long seed) {
         var random = new Random(~seed);
         cluster.cut = (from, to) -> false;
@@ -458,7 +454,7 @@ final class SimulationTest {
                 throw new AssertionError("seed " + seed + ": " + failure.getMessage(), failure);
             }
         }
-        // Much must have happened for this to mean anything.
+        // The runs must have covered enough events to be meaningful.
         assertThat(tally.committed()).isGreaterThan(SEEDS * 10);
         assertThat(tally.answers()).isGreaterThan(SEEDS * 2);
         assertThat(tally.leaders()).isGreaterThan(SEEDS);

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// What happens in a cluster, in words. An entry is written term/index.
+/// Formats cluster events as text. An entry is written as term/index.
 final class Transcript {
     private Transcript() {}
 

@@ -48,8 +48,8 @@ final class WriteTrackerTest {
                 .isInstanceOf(IllegalStateException.class);
     }
 
-    /// The twin is a disk: a list of terms, onto which the writes are played when their receipt comes. What it
-    /// has in common with the log, and no outstanding write will touch, is durable.
+    /// The reference model is a list of terms, to which each write is applied when it completes. The prefix that it
+    /// shares with the log, and that no outstanding write will change, is durable.
     @Test
     void durableAgreesWithADisk() {
         for (long seed : Seeds.range(0, 2000)) {

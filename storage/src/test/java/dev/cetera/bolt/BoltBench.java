@@ -17,13 +17,13 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/// A member's work on a file of 200,000 revisions: a commit brings new ones in order, and takes away as many
-/// of the oldest, so the file stays as it is. An operation is one record. Nothing is synced.
+/// Measures a file of 200,000 revisions. Each commit appends new revisions and deletes as many of the oldest, so the
+/// size is constant. An operation is one record. Nothing is synced.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class BoltBench {
-    /// What comes together within 100 ms under load, or is taken at once.
+    /// The number of records that accumulate within 100 ms under load.
     static final int BATCH = 5_000;
 
     private static final long RECORDS = 200_000;

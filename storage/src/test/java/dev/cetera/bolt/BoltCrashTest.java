@@ -14,13 +14,13 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// The power goes at every operation of a commit; the file then shows the commit or the one before it, whole.
+/// Injects a power loss at every operation of a commit. The file must then hold that commit or the previous one.
 class BoltCrashTest {
     private static final Path FILE = Path.of("/d/db");
     private static final int SEEDS = 60;
     private static final int OUTCOMES = 6;
 
-    /// Work up to some commit, then one more commit that meets a fault.
+    /// Some random commits, followed by one that meets a fault.
     private static final class Run {
         FakeDisk disk;
         final BoltOptions options;
@@ -35,7 +35,7 @@ class BoltCrashTest {
             options = BoltModel.anyOptions(random);
         }
 
-        /// Opens the file and brings it to where the last commit begins.
+        /// Opens the file and performs the commits before the last one.
         Bolt prepare() throws IOException {
             var bolt = Bolt.open(disk, FILE, options);
             for (int commits = random.nextInt(6); commits > 0; commits--) {
@@ -134,7 +134,7 @@ class BoltCrashTest {
         }
     }
 
-    /// What the killed process wrote is there to be read, but not all of it on the disk.
+    /// The killed process's writes are readable, but not all are durable.
     private static void killThenLosePower(long seed, int operation, int later) throws IOException {
         var run = new Run(seed);
         var bolt = run.prepare();
@@ -142,7 +142,7 @@ class BoltCrashTest {
         try {
             run.commit(bolt);
         } catch (SimulatedCrash | IOException _) {
-            // The process is gone, the machine is not.
+            // The process has ended, but the page cache survives.
         }
         run.disk = run.disk.kill();
         try (var again = Bolt.open(run.disk, FILE, run.options)) {
@@ -153,7 +153,7 @@ class BoltCrashTest {
             run.commit(again);
             run.before = run.after;
         } catch (SimulatedCrash _) {
-            // And now the power.
+            // The power loss follows.
         }
         for (int i = 0; i < OUTCOMES; i++) {
             assertThat(judge(run.disk.crash(), run))
@@ -188,7 +188,7 @@ class BoltCrashTest {
         }
     }
 
-    /// What the system could not write it still shows, and takes for written, until the power goes.
+    /// After a failed sync, the kernel keeps the unwritten pages readable and marks them clean.
     @Test
     void aNewFileWhoseSyncFailedOutlivesAPowerLossInItsFirstCommit() throws IOException {
         for (int operation = 1; operation <= 6; operation++) {
@@ -204,7 +204,7 @@ class BoltCrashTest {
                 later.failAt(later.operations() + operation, Fault.CRASH);
                 tx.commit();
             } catch (SimulatedCrash _) {
-                // And now the power.
+                // The power loss follows.
             }
             for (int i = 0; i < OUTCOMES; i++) {
                 try (var bolt = Bolt.open(later.crash(), FILE, BoltOptions.DEFAULTS);
@@ -225,7 +225,7 @@ class BoltCrashTest {
             var bolt = run.prepare();
             run.commit(bolt);
             run.disk.skipSync(1);
-            // The last operation is the sync of the meta: before it, data and meta are equally unsure.
+            // The last operation syncs the meta page. Until then, neither the data nor the meta page is durable.
             long operations = operationsOfNextCommit(seed);
             run.disk.failAt(run.disk.operations() + operations, Fault.CRASH);
             assertThat(crashes(run, bolt)).isTrue();

@@ -10,7 +10,7 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What a bolt file is for: buckets of ordered keys, nothing about pages. The slow, obvious twin. Confined.
+/// The reference model of a bolt file: buckets of ordered keys, without pages. Confined to one thread.
 final class BoltModel {
     final TreeMap<String, TreeMap<byte[], byte[]>> buckets = new TreeMap<>();
 
@@ -28,7 +28,7 @@ final class BoltModel {
         return random.nextBoolean() ? FreelistForm.STORED : FreelistForm.NOT_STORED;
     }
 
-    /// Options under which everything happens soon: small pages, and a file that shrinks for a few free ones.
+    /// Returns options that reach all code paths quickly: small pages and low shrink thresholds.
     static BoltOptions anyOptions(Random random) {
         int pageSize = 1024 << random.nextInt(3);
         var shrinking = new ShrinkPolicy(
@@ -56,7 +56,7 @@ final class BoltModel {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /// One random change, made to both.
+    /// Applies one random change to both the model and the transaction.
     void change(Random random, WriteTx tx) throws IOException {
         var name = "bucket" + random.nextInt(4);
         var writer = tx.createBucket(name(name));
@@ -197,7 +197,7 @@ final class BoltModel {
         return true;
     }
 
-    /// The same by other ways: single gets, seeks and steps back.
+    /// Compares the model with the results of gets, seeks and backward iteration.
     void assertFoundIn(Tx tx, Random random, String when) throws IOException {
         for (var entry : buckets.entrySet()) {
             var keys = entry.getValue();

@@ -17,7 +17,7 @@ class BoltModelTest {
     private static final int SEEDS = 40;
     private static final int COMMITS = 25;
 
-    /// A reader and what it must go on seeing.
+    /// A read transaction and its expected contents.
     private record Reader(ReadTx tx, BoltModel model) {}
 
     @Test

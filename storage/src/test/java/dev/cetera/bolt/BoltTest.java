@@ -82,7 +82,8 @@ class BoltTest {
                 }
                 long used = bolt.sizeInUse();
                 try (var tx = bolt.write()) {
-                    // Pages given up by the commit before are free now: metas and root, and the leaf if there is one.
+                    // The pages that the previous commit replaced are now free. The metas, the root and any leaf
+                    // remain.
                     assertThat(bolt.sizeInUse()).isLessThan(used);
                     assertThat(bolt.sizeInUse() / 4096).isEqualTo(valueBytes == 991 ? 3 : 4);
                     assertThat(tx.check()).isEmpty();
@@ -189,7 +190,7 @@ class BoltTest {
             var random = new Random(seed);
             for (int i = 0; i < 1000; i++) {
                 var broken = sound.clone();
-                // Headers and elements are where a wrong number leads astray.
+                // Favor headers and elements, which hold the offsets and page IDs.
                 int page = random.nextInt(sound.length / 4096);
                 int at = page * 4096 + random.nextInt(random.nextBoolean() ? 32 : 4096);
                 broken[at] ^= (byte) (1 << random.nextInt(8));

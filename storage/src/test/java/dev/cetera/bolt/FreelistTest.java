@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class FreelistTest {
-    /// The obvious twin: a set of page numbers, and of those that wait.
+    /// The reference model: sets of free and pending page IDs.
     private static final class Sets {
         final TreeSet<Long> free = new TreeSet<>();
         final TreeMap<Long, List<Run>> pending = new TreeMap<>();
@@ -115,7 +115,7 @@ class FreelistTest {
             assertThat(FreelistPage.read(pages, 2))
                     .isEqualTo(list.stream().mapToLong(page -> page).toArray());
         }
-        // As bbolt was seen to do: it reckons with the ids before the list takes its own 149 pages from them.
+        // Like bbolt, count the IDs before the freelist allocates its own 149 pages.
         assertThat(FreelistPage.pagesFor(75715 + 149, 4096)).isEqualTo(149);
     }
 

@@ -147,14 +147,14 @@ class GoldenFilesTest {
             assertThat(again.txid()).isEqualTo(tx.txid());
         }
         if (name.startsWith("snapshot/")) {
-            // etcd made its snapshots in the same form, and put their SHA-256 behind.
+            // etcd's snapshots have the same form, followed by their SHA-256.
             assertThat(copy).isEqualTo(Arrays.copyOf(resource(name), copy.length));
         }
     }
 
     @Test
     void theCheckSaysWhatBboltSays() throws IOException {
-        // Made by hand and shown to etcdctl: page 2, in use, takes the place of page 4 in the list of free pages.
+        // Compared with etcdctl's output: page 2, which is in use, replaces page 4 in the freelist.
         var file = resource("bolt/overflow-freelist.db");
         file[3 * 4096 + Page.HEADER] = 2;
         assertThat(findings(file)).containsExactly("page 2: reachable freed", "page 4: unreachable unfreed");

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/// Files that no writer leaves: what they would cost, in time, memory or data, they must not cost.
+/// Tests that corrupt files cause no data loss and no unbounded use of time or memory.
 final class HostileFileTest {
     private static final Path FILE = Path.of("/d/db");
     private static final int PAGE = 1024;
@@ -135,7 +135,7 @@ final class HostileFileTest {
         }
     }
 
-    /// Two buckets whose names, of which one has another first byte than was written, stand in the wrong order.
+    /// A corrupt first byte puts two bucket names out of order.
     @Test
     void bucketsThatDoNotStandInOrderAreRefused() throws IOException {
         var disk = new FakeDisk(1);
@@ -158,7 +158,7 @@ final class HostileFileTest {
         }
     }
 
-    /// A branch that sends who looks for a name to where it is not.
+    /// A corrupt branch key directs the lookup of a bucket to the wrong leaf.
     @Test
     void aBucketThatIsListedButNotFoundIsRefusedByWhoMovesIt() throws IOException {
         var disk = new FakeDisk(1);

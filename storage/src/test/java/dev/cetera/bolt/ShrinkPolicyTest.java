@@ -197,11 +197,11 @@ class ShrinkPolicyTest {
         }
     }
 
-    /// The newest meta page may turn out to be damaged; then the other one is the file.
+    /// The older meta page is the fallback if the newest one is corrupt.
     @Test
     void afterEveryCommitTheFileIsWholeByTheOlderMetaToo() throws IOException {
         try (var bolt = fragmented(OPTIONS, KEYS, 5, 60)) {
-            // Which meta a file that was just opened has besides, nobody knows.
+            // The older meta page of a newly opened file is unknown.
             bolt.write().commit();
             for (int i = 0; i < 200; i++) {
                 if (!bolt.shrink()) {

@@ -16,15 +16,15 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// The power goes, or the process is killed, at every operation of a file that is getting shorter: what is
-/// left shows the last commit or the one that was under way, whole.
+/// Injects a power loss or a kill at every operation of a shrinking file. The file must then hold the last commit or
+/// the one in progress.
 class ShrinkingCrashTest {
     private static final Path FILE = Path.of("/d/db");
     private static final int SEEDS = 6;
     private static final int STEPS = 30;
     private static final int OUTCOMES = 3;
 
-    /// A file of which much is free, and what then happens to it. The same each time for one seed.
+    /// A mostly free file and its workload, both determined by the seed.
     private static final class Run {
         final BoltOptions options;
         final FakeDisk disk;
@@ -89,7 +89,7 @@ class ShrinkingCrashTest {
     }
 
     private static @Nullable String judge(FakeDisk left, Run run) throws IOException {
-        // Should one of the two be damaged, the other one is the file.
+        // Each meta page must be usable as the fallback for the other.
         var bytes = ByteBuffer.wrap(left.bytes(FILE));
         for (int page = 0; page < 2; page++) {
             if (Meta.decode(bytes, page * 1024) instanceof Meta.Decoded.Valid(var meta)
@@ -129,7 +129,7 @@ class ShrinkingCrashTest {
         assertThat(cuts).isGreaterThan(SEEDS);
     }
 
-    /// Whether it comes to so many operations.
+    /// Returns whether the workload reaches that operation and crashes there.
     private static boolean crashes(Run run, int operation) throws IOException {
         var bolt = Bolt.open(run.disk, FILE, run.options);
         run.disk.failAt(run.disk.operations() + operation, Fault.CRASH);
@@ -168,7 +168,7 @@ class ShrinkingCrashTest {
         }
     }
 
-    /// A reader, and what it must go on seeing.
+    /// A read transaction and its expected contents.
     private record Reader(ReadTx tx, BoltModel model) {}
 
     @Test

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// What every [Disk] does alike: the system calls, the JDK's files and the fake.
+/// Tests the contract of [Disk] on the POSIX, portable and fake implementations.
 class DiskContractTest {
     @TempDir
     Path temp;
@@ -177,8 +177,7 @@ class DiskContractTest {
         }
     }
 
-    /// The system may write a part and say how much. It does so here in the memory of this process, which is a
-    /// file, too: at the end of what another file backs.
+    /// A write may be short. This test provokes that by writing to `/proc/self/mem`, across the end of a mapped file.
     @Test
     void aWriteThatTheSystemBreaksOffIsNotTakenForWhole() throws IOException {
         int backed = 1 << 16;
@@ -202,7 +201,7 @@ class DiskContractTest {
         }
     }
 
-    /// There is nothing that the system could sync for a device or for what it makes up itself, and it says so.
+    /// Syncing a device or a procfs directory fails.
     @Test
     void aSyncThatFailsIsTold() throws IOException {
         for (var disk : List.of(new RealDisk(true), new RealDisk(false))) {

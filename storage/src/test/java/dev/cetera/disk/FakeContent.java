@@ -38,8 +38,7 @@ final class FakeContent implements FakeNode {
 
     private final List<View> views = new ArrayList<>();
 
-    /// After a failed sync the system takes the pages for clean: no later sync writes them, unless they are
-    /// written again.
+    /// The sectors that a failed sync has marked clean. No later sync persists them, unless they are written again.
     private final Set<Long> abandoned = new HashSet<>();
 
     long size() {
@@ -211,7 +210,7 @@ final class FakeContent implements FakeNode {
         return MemorySegment.ofArray(bytes).asReadOnly();
     }
 
-    /// All that was written, with the same doubts about what is durable.
+    /// Returns a copy with the same contents and the same unsynced state.
     FakeContent copy() {
         var copy = new FakeContent();
         copy.chunks = new byte[chunks.length][];
@@ -227,7 +226,7 @@ final class FakeContent implements FakeNode {
         return copy;
     }
 
-    /// One of the contents the disk may hold when the power goes.
+    /// Returns one of the contents that a power loss may leave.
     FakeContent afterPowerLoss(Random random, Loss loss) {
         var left = copy();
         left.unsynced.clear();

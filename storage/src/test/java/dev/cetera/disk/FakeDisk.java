@@ -76,15 +76,14 @@ public final class FakeDisk implements Disk {
         random = new Random(seed);
     }
 
-    // ---- what tests do to it ----
+    // ---- test controls ----
 
-    /// Somebody has changed the rights to a directory.
+    /// Sets a directory's permissions.
     public synchronized void mode(Path directory, String mode) {
         modes.put(directory, mode);
     }
 
-    /// The disk after a power loss. This one is off from now on; asked again it gives another possible
-    /// outcome.
+    /// Returns the disk after a power loss, and powers this one off. Each call returns another possible outcome.
     public synchronized FakeDisk crash() {
         off = true;
         var after = new FakeDisk(random.nextLong());
@@ -125,14 +124,13 @@ public final class FakeDisk implements Disk {
         };
     }
 
-    /// The disk after kill -9: all that was written is there, though as little durable as before. This one is
-    /// off.
+    /// Returns the disk after kill -9: all writes are visible, but unsynced ones stay unsynced. Powers this one off.
     public synchronized FakeDisk kill() {
         off = true;
         return copy();
     }
 
-    /// Another disk with all that was written to this one, and as little durable.
+    /// Returns a copy with the same contents and the same unsynced state.
     public synchronized FakeDisk copy() {
         var after = new FakeDisk(random.nextLong());
         var done = new IdentityHashMap<FakeNode, FakeNode>();
@@ -187,12 +185,12 @@ public final class FakeDisk implements Disk {
         return syncs;
     }
 
-    /// Breaks the disk: the n-th sync from now on (1 is the next) does nothing and says that all is well.
+    /// Makes the n-th sync from now (1 is the next) report success without syncing.
     public synchronized void skipSync(long n) {
         skippedSyncNumber = syncs + n;
     }
 
-    /// Breaks the disk: syncs of these paths do nothing and say that all is well.
+    /// Makes the syncs of these paths report success without syncing.
     public synchronized void skipSyncs(Predicate<Path> paths) {
         skippedSyncs.add(paths);
     }
@@ -222,8 +220,7 @@ public final class FakeDisk implements Disk {
         capacityBytes = bytes;
     }
 
-    /// Turns over one bit of a file, as the process sees it from now on, and after a power loss unless it is
-    /// in a sector that was not synced.
+    /// Flips one bit of a file. The flip survives a power loss unless its sector is unsynced.
     public synchronized void flipBit(Path path, long position, int bit) throws IOException {
         content(path).flip(position, bit);
     }
@@ -517,7 +514,7 @@ public final class FakeDisk implements Disk {
         changes.removeIf(change -> change.touches(directory));
     }
 
-    /// An open file. A handle keeps its content when the name moves or goes.
+    /// An open file. It keeps its content when the path is renamed or deleted.
     private final class FakeFile implements DiskFile {
         private final Path path;
         private final FakeContent content;

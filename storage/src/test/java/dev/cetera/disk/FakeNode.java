@@ -1,4 +1,4 @@
 package dev.cetera.disk;
 
-/// What a name in a fake directory stands for.
+/// A file or directory of a [FakeDisk].
 sealed interface FakeNode permits FakeContent, FakeDirectory {}

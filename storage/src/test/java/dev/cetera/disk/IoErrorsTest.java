@@ -14,7 +14,7 @@ class IoErrorsTest {
     @TempDir
     Path temp;
 
-    /// The system's own words may be in any language.
+    /// The system's error text depends on the locale.
     @Test
     void aFileThatCanNotBeOpenedIsToldWithItsPathAndWhy() {
         var missing = temp.resolve("missing");

@@ -1,7 +1,6 @@
 package dev.cetera.disk;
 
-/// The moment the process or the power goes. An [Error], so that nothing on its way takes it for a failure it
-/// can handle.
+/// Signals a kill or a power loss. It is an [Error], so that no caller handles it as an I/O failure.
 public final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1;
 

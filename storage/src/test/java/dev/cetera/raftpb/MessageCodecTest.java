@@ -39,7 +39,8 @@ final class MessageCodecTest {
         return ((Decoded.RaftMessage) MessageCodec.decode(hex(text))).message();
     }
 
-    /// Both ways; records with byte strings in them have no equality, so the way back is compared as bytes.
+    /// Checks encoding and decoding. Records with byte arrays have no equality, so the decoded message is compared as
+    /// bytes.
     private static void assertCaptured(String bytes, Message message) throws MalformedException {
         assertThat(HexFormat.of().formatHex(MessageCodec.encode(message)))
                 .isEqualTo(HexFormat.of().formatHex(hex(bytes)));

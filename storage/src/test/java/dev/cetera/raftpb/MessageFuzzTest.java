@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// Messages of every type, as they are and damaged.
+/// Tests the codec on valid and corrupted messages of every type.
 final class MessageFuzzTest {
     private static final int TYPES = 13;
     private static final int ROUNDS = 3_000;
 
-    /// A message that could be, of the type with this number.
+    /// Returns a valid random message of the type with this number.
     static Message sample(int type, Random random) {
         long to = random.nextLong() | 1;
         long from = to ^ (random.nextLong() | 2);
@@ -102,7 +102,7 @@ final class MessageFuzzTest {
                 byte[] damaged = damage(bytes, random);
                 try {
                     if (MessageCodec.decode(damaged) instanceof Decoded.RaftMessage(Message message)) {
-                        // What came out is a message that could be: it can be written and read again.
+                        // A decoded message must survive another round trip.
                         assertThat(MessageCodec.decode(MessageCodec.encode(message)))
                                 .isInstanceOf(Decoded.RaftMessage.class);
                     }

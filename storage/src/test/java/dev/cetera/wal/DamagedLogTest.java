@@ -15,8 +15,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Real logs with random damage: what is read is right, or the damage is named; nothing crashes, hangs or
-/// swells.
+/// Corrupts etcd's WALs at random. Reading must return correct entries or report the corruption, without a crash, a
+/// hang or unbounded memory.
 class DamagedLogTest {
     private static final List<String> LOGS =
             List.of("fresh-3.3", "rich-3.4", "joined-3.3", "segments", "tail-preallocated");
@@ -40,7 +40,7 @@ class DamagedLogTest {
         var whole = Wal.read(disk, Golden.DIR, start);
         damage(disk, random);
         var replay = attempt(() -> Wal.read(disk, Golden.DIR, start));
-        // A log rewrites its tail now and then, so only entries that were never replaced can be compared by place.
+        // Only a WAL without overwritten entries can be compared by position.
         if (replay != null && !name.equals("segments")) {
             assertThat(whole.entries().subList(0, replay.entries().size())).isEqualTo(replay.entries());
         }

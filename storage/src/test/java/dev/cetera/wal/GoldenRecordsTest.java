@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/// Real files, record by record: each is what an independent reader found there, and written again it is the
-/// same.
+/// Tests that each record of etcd's WALs matches an independent reader's listing, and encodes to the same bytes.
 class GoldenRecordsTest {
     static final List<String> LOGS = Golden.WHOLE;
 

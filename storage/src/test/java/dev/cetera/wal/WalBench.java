@@ -20,20 +20,19 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/// Entries on their way into the log's file: framed, summed up, written. An operation is one entry. Segments
-/// follow each other as in a member and go when they are full, so the log is no longer at the end than at the
-/// beginning.
+/// Measures framing, checksumming and writing entries. An operation is one entry. Full segments are purged, so the WAL
+/// does not grow.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class WalBench {
-    /// As many entries as gather during a sync under load.
+    /// The number of entries that accumulate during an fsync under load.
     static final int BATCH = 64;
 
     /// A put of an 8-byte key and a 256-byte value.
     private static final int ENTRY_BYTES = 300;
 
-    /// Between two looks for segments that can go.
+    /// The number of entries between two purges.
     private static final long TIDY_ENTRIES = 1 << 16;
 
     private NoSyncDisk disk;
@@ -66,7 +65,7 @@ public class WalBench {
         tidy(wal, last);
     }
 
-    /// All that gathered with one write; nothing is synced.
+    /// One write for the batch; nothing is synced.
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void appendInBatches() throws IOException {
@@ -75,7 +74,7 @@ public class WalBench {
         tidy(wal, last);
     }
 
-    /// With a sync: what the disk of this machine makes of it.
+    /// With an fsync, so the result depends on the disk.
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void appendInBatchesAndSync() throws IOException {

@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Random work, cut off at every operation, against an obvious model: a list of all records that were ever
-/// appended. What is read back must be a beginning of that list, at least up to the last sync.
+/// Crashes a random workload at every operation. The reference model is the list of all appended records. The replayed
+/// WAL must be a prefix of that list that includes all synced records.
 class WalCrashTest {
     private static final Path DIR = Path.of("/member/wal");
     private static final Metadata METADATA = new Metadata(7, 9);
@@ -64,7 +64,7 @@ class WalCrashTest {
                     return;
                 }
                 run.recover();
-                // The log must go on as if nothing had been.
+                // The recovered WAL must accept further work.
                 run.untilCrash(run.disk.operations() + 1 + run.random.nextInt(60));
                 run.recover();
             } catch (IOException | AssertionError | RuntimeException e) {
@@ -73,7 +73,7 @@ class WalCrashTest {
         }
     }
 
-    /// One life of a log, with its model.
+    /// A WAL under a random workload, with its model.
     private static final class Run {
         private final Random random;
         private FakeDisk disk;
@@ -98,7 +98,7 @@ class WalCrashTest {
             options = new WalOptions(512L << random.nextInt(4));
         }
 
-        /// Works until the disk stops at that operation; false when the work ended before.
+        /// Runs until the disk crashes at that operation. Returns false if the workload ends first.
         boolean untilCrash(long operation) throws IOException {
             disk.failAt(operation, Fault.CRASH);
             try {
@@ -183,7 +183,7 @@ class WalCrashTest {
             wal.append(next, batch);
         }
 
-        /// The power is gone, or only the process. Starts again, perhaps stopped once more on the way.
+        /// Recovers from a power loss or a kill, sometimes with another crash during recovery.
         void recover() throws IOException {
             disk = random.nextInt(4) == 0 ? disk.kill() : disk.crash();
             if (random.nextInt(3) == 0) {
@@ -209,7 +209,7 @@ class WalCrashTest {
             var opened = Wal.open(disk, DIR, valid.getLast(), (_, _) -> {}, options);
             var replay = opened.replay();
             assertThat(replay.metadata()).isEqualTo(METADATA);
-            // The shortest beginning that fits: what changes nothing may as well be lost.
+            // Find the shortest matching prefix. Records without an effect may be lost.
             int kept = durable;
             while (kept <= records.size() && !replay.equals(fold(kept, valid.getLast()))) {
                 kept++;

@@ -106,7 +106,7 @@ class WalTest {
                 .hasMessageContaining(".wal");
     }
 
-    /// It would replace all that is behind what it says is committed.
+    /// The resulting entry would overwrite the log from the commit index on.
     @Test
     void aStateThatIsTakenForAChangeOfTheConfigurationIsNamed() throws Exception {
         try (var wal = Wal.create(disk, DIR, METADATA)) {
@@ -120,8 +120,8 @@ class WalTest {
                 .hasMessageContaining(".wal");
     }
 
-    /// With the segments before it, the first record of a segment passes for an empty mark of a snapshot, and
-    /// the second for a state: the checksums are right. Without them nothing could be read any more.
+    /// While the older segments exist, the checksums also match if the first record is read as a snapshot record, or
+    /// the second as a hard state. After a purge, the WAL would be unreadable.
     @Test
     void aSegmentThatBeginsWithTheWrongRecordIsNamedWhileTheOnesBeforeItAreThere() throws Exception {
         try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
@@ -143,7 +143,7 @@ class WalTest {
                 .hasMessageContaining("record 2 of the segment can't be of type 3");
     }
 
-    /// Who looks for the snapshots that count would pass over it, and then look for entries that are gone.
+    /// Otherwise a restart would miss the snapshot, and then need purged entries.
     @ParameterizedTest
     @ValueSource(ints = {RecordType.METADATA, 13})
     void theRecordOfASnapshotThatIsTakenForAnotherIsNamed(int type) throws Exception {
@@ -167,7 +167,7 @@ class WalTest {
                 .hasMessageContaining(".wal");
     }
 
-    /// CVE-2020-15106: a length that no file can hold was allocated, or taken for a negative one.
+    /// CVE-2020-15106: a record length beyond the file size was allocated, or read as negative.
     @Test
     void cve2020_15106NoLengthIsBelievedThatTheFileDoesNotHold() throws IOException {
         try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
@@ -178,7 +178,7 @@ class WalTest {
         var whole = disk.bytes(path);
         for (int bit = 0; bit < 64; bit++) {
             for (long length : new long[] {1L << bit, -1L >>> bit, -1L << bit}) {
-                // The first record is whole either way; behind it everything depends on this word.
+                // The first record stays valid. This is the length field of the second.
                 var bytes = ByteBuffer.wrap(whole.clone()).order(ByteOrder.LITTLE_ENDIAN);
                 bytes.putLong(16, length);
                 disk.put(path, bytes.array());
@@ -193,7 +193,7 @@ class WalTest {
         }
     }
 
-    /// CVE-2020-15112: an entry far beyond the one before it was put at its place in a list that ends before.
+    /// CVE-2020-15112: an entry after a gap caused an out-of-bounds index.
     @Test
     void cve2020_15112AnEntryThatStandsBeyondTheNextPlaceIsNamed() throws IOException {
         for (long index : new long[] {7, 1_000_000, Integer.MAX_VALUE + 6L, Long.MAX_VALUE}) {
