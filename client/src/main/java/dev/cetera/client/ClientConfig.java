@@ -69,7 +69,7 @@ public record ClientConfig(
     /// Connection keep-alive settings. A connection that has been silent for `interval` is probed, and is closed if no
     /// response arrives within `timeout`.
     public record KeepAliveConfig(Duration interval, Duration timeout, Asks asks) {
-        /// Which connections are probed.
+        /// Which connections are probed. `ALWAYS` corresponds to etcd's `PermitWithoutStream`.
         public enum Asks {
             NEVER,
             WITH_OPEN_CALLS,

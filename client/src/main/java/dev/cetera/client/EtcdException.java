@@ -20,7 +20,7 @@ public abstract sealed class EtcdException extends RuntimeException
     private final Code code;
     private final Fate fate;
 
-    /// The outcome of a failed request.
+    /// The outcome of a failed request: whether it may have been applied.
     public enum Fate {
         /// The request was definitely not applied.
         NOT_APPLIED,

@@ -262,8 +262,8 @@ final class KeepAliveManager {
         }
     }
 
-    /// One lease that is kept alive. `dueNanos` and `inFlight` are confined to the serial executor; the volatile fields
-    /// are shared.
+    /// One lease that is kept alive. Its plain fields are confined to the serial executor; the volatile fields are
+    /// shared.
     private final class KeptLease implements KeepAlive {
         private final long id;
         private final LeaseListener listener;

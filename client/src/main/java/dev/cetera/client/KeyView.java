@@ -105,8 +105,9 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// Blocks until the view has seen a change in its range, or a progress notification, at revision `wanted` or later.
-    /// Pass the revision of a change that is known to be in the range. Returns false if the timeout expires first.
+    /// Blocks until the view has seen a change in its range, or a progress notification, at the given revision or
+    /// later. Pass the revision of a change that is known to be in the range. Returns false if the timeout expires
+    /// first.
     public boolean awaitRevision(long wanted, Duration limit) {
         long left = limit.toNanos();
         lock.lock();

@@ -115,8 +115,8 @@ public final class Lease {
         return CallInvoker.await(async().keepAliveOnce(id));
     }
 
-    /// Renews a lease until the handle is closed or the lease is lost. `granted` supplies the start of the lease's
-    /// lifetime, so that its loss is detected even if no renewal ever succeeds.
+    /// Renews a lease until the handle is closed or the lease is lost. The grant response supplies the start of the
+    /// lease's lifetime, so that its loss is detected even if no renewal ever succeeds.
     public KeepAlive keepAlive(GrantResponse granted, LeaseListener listener) {
         return keepAlives.keep(granted.id(), granted.askedNanos(), granted.ttl(), listener);
     }

@@ -9,7 +9,8 @@ public record PutOption(long lease, Keeps keeps, Previous previous) {
     /// Replaces the value, attaches no lease, and omits the previous key-value pair.
     public static final PutOption DEFAULTS = new PutOption(0, Keeps.NOTHING, Previous.LEFT_OUT);
 
-    /// What a put leaves unchanged. Except with `NOTHING`, the key must exist.
+    /// What a put leaves unchanged (etcd's `ignore_value` and `ignore_lease`). Except with `NOTHING`, the key must
+    /// exist.
     public enum Keeps {
         NOTHING,
         VALUE,

@@ -40,7 +40,7 @@ final class RangeStreamCall extends CallFuture<GetResponse>
         this.chunks = chunks;
     }
 
-    /// Passes the pairs of a response to `chunks`, unless there are none, and returns the rest of it.
+    /// Passes the pairs of a response to the consumer, unless there are none, and returns the rest of it.
     static GetResponse deliver(GetResponse response, Consumer<List<KeyValue>> chunks) {
         if (!response.kvs().isEmpty()) {
             chunks.accept(response.kvs());

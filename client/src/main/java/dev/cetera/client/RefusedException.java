@@ -4,8 +4,8 @@ import dev.cetera.api.Refusal;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A member rejected the request. [#refusal] recognizes every error of etcd 3.3. It matches on the message, because
-/// some errors arrive without their status code.
+/// A member rejected the request (etcd's `rpctypes.EtcdError`). [#refusal] recognizes every error of etcd 3.3. It
+/// matches on the message, because some errors arrive without their status code.
 public sealed class RefusedException extends EtcdException permits CompactedException {
     private static final long serialVersionUID = 1;
 

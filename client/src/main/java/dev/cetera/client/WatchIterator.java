@@ -83,7 +83,7 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         }
     }
 
-    /// Waits up to `limit` for the next batch. Returns empty on timeout or if the iterator was closed.
+    /// Waits up to the timeout for the next batch. Returns empty on timeout or if the iterator was closed.
     public Optional<WatchBatch> poll(Duration limit) {
         long left = limit.toNanos();
         lock.lock();

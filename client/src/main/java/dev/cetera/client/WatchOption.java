@@ -22,7 +22,7 @@ public record WatchOption(
         DELETES
     }
 
-    /// Whether progress notifications are delivered.
+    /// Whether progress notifications are delivered (etcd's `progress_notify`).
     public enum Progress {
         SILENT,
         TOLD

@@ -42,7 +42,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Which requests are sent again, to whom, and how they fail.
+/// Which requests are retried, on which member, and how they fail.
 class CallInvokerTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -92,7 +92,7 @@ class CallInvokerTest {
         assertThat(member.count("Range")).isEqualTo(1);
     }
 
-    /// Reads answers as if each filled the heap.
+    /// Fails to parse every response with an OutOfMemoryError.
     private static final class TooLarge implements MethodDescriptor.Marshaller<RangeResponse> {
         @Override
         public InputStream stream(RangeResponse value) {
@@ -101,7 +101,7 @@ class CallInvokerTest {
 
         @Override
         public RangeResponse parse(InputStream stream) {
-            throw new OutOfMemoryError("as the test wants it");
+            throw new OutOfMemoryError("injected by the test");
         }
     }
 
@@ -110,7 +110,7 @@ class CallInvokerTest {
         var answer = client(member())
                 .over(new ScriptedChannel(), CallOptions.DEFAULT)
                 .call(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance(), RetryPolicy.ALWAYS, message -> {
-                    throw new OutOfMemoryError("as the test wants it");
+                    throw new OutOfMemoryError("injected by the test");
                 });
         assertThat(answer).failsWithin(SOON);
     }
@@ -138,8 +138,8 @@ class CallInvokerTest {
         assertThat(member.count("Put")).isEqualTo(4);
     }
 
-    /// The member has room for one call, so that the write waits for it on this side, in the connection: gRPC
-    /// has not sent it, but whoever closes the connection may, since with it the first call ends and makes room.
+    /// The member allows one concurrent call, so the write is queued in the client's connection. gRPC has not sent it,
+    /// but closing the connection ends the first call and may flush the write.
     @Test
     void aWriteOnAConnectionThatIsGivenUpIsNotRepeated() throws IOException {
         var here = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -263,7 +263,7 @@ class CallInvokerTest {
         assertThat(member.logins).hasValue(4);
     }
 
-    /// Who is himself called by gRPC has a context, with which calls end that are made in it.
+    /// A caller inside a gRPC handler has a context, whose cancellation ends the calls that are made in it.
     @Test
     void theLoginOfAllIsNotMadeInTheContextOfWhoeverNeedsItFirst() {
         var contexts = new ConcurrentHashMap<String, Context>();
@@ -283,7 +283,7 @@ class CallInvokerTest {
         assertThat(contexts).containsEntry("etcdserverpb.Auth/Authenticate", Context.ROOT);
     }
 
-    /// As when users are made after the client was.
+    /// Authentication may be enabled after the client has connected.
     @Test
     void aMemberThatAsksWhoItIsIsToldInMaintenanceToo() throws IOException {
         var member = member();
@@ -394,7 +394,7 @@ class CallInvokerTest {
     void anObserverThatThrowsIsInNobodysWay() throws IOException {
         var client = evidence.closing(builder(member())
                 .observer((method, endpoint, outcome, took, attempts) -> {
-                    throw new IllegalStateException("as the test wants it");
+                    throw new IllegalStateException("injected by the test");
                 })
                 .connect());
         assertThat(client.kv().async().get("a")).succeedsWithin(SOON);
@@ -414,7 +414,7 @@ class CallInvokerTest {
                 .connect());
         assertThatThrownBy(() -> client.kv().get("a"))
                 .isInstanceOf(ConnectionException.class)
-                .hasMessageContaining("as the test wants it");
+                .hasMessageContaining("injected by the test");
         client.watch().listen(KeyRange.all(), WatchOption.DEFAULTS, batch -> {});
         assertThat(member.watchStreams.poll(30, TimeUnit.SECONDS)).isNotNull();
     }
@@ -443,7 +443,7 @@ class CallInvokerTest {
                 @Override
                 public void start(Listener<A> listener, Metadata headers) {
                     if (started.incrementAndGet() <= 2) {
-                        throw new IllegalStateException("as the test wants it");
+                        throw new IllegalStateException("injected by the test");
                     }
                     super.start(listener, headers);
                 }
@@ -451,7 +451,7 @@ class CallInvokerTest {
         }
     }
 
-    /// It ends the stream then, in these words if it is etcd's.
+    /// An etcd member that loses its leader ends the stream with "context canceled".
     @Test
     void whoObservesAnElectionLeavesAMemberThatHasLostItsLeader() throws Exception {
         var member = member();

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/// What becomes of tasks when the system has nothing to spare.
+/// Tasks run even when the JVM is out of threads and memory.
 class ClientExecutorTest {
     @Test
     void aTaskRunsThoughThereWasNoThreadForItNorMemoryToPutItOff() {

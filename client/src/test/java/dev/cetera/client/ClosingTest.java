@@ -20,7 +20,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Closing a client ends what goes on, and whoever waits for it hears of that.
+/// Closing a client fails its calls, watches and keep-alives, and notifies their callers.
 class ClosingTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 

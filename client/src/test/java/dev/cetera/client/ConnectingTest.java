@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Where members are, and which of them will do.
+/// Endpoint syntax, discovery and synchronization, and the checks made when connecting.
 class ConnectingTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -52,7 +52,7 @@ class ConnectingTest {
         var member = evidence.closing(new FakeMember(1));
         member.clientUrls = List.of("http://127.0.0.1:0", member.endpoint());
         var client = evidence.closing(Client.connect("http://127.0.0.1:1", member.endpoint()));
-        client.kv().within(SOON).get("a"); // the members' list is waited for only a little
+        client.kv().within(SOON).get("a"); // connects first, because the sync has a short timeout
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
     }
@@ -63,14 +63,14 @@ class ConnectingTest {
         member.clientUrls = List.of(member.endpoint());
         member.learnerUrls = List.of("http://127.0.0.1:1");
         var client = evidence.closing(Client.connect(member.endpoint()));
-        client.kv().within(SOON).get("a"); // the members' list is waited for only a little
+        client.kv().within(SOON).get("a"); // connects first, because the sync has a short timeout
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
     }
 
     @Test
     void aClientThatCannotBeMadeLeavesNothingOpen() throws IOException {
-        assertCannotBeMade(); // and opens the files that classes come from
+        assertCannotBeMade(); // warms up, so that the jars are open before counting
         long before = openFiles();
         for (int i = 0; i < 20; i++) {
             assertCannotBeMade();
@@ -109,11 +109,11 @@ class ConnectingTest {
             listening.setSoTimeout((int) SOON.toMillis());
             evidence.closing(Client.connect("http://127.0.0.1:" + listening.getLocalPort()));
             try (var connection = listening.accept()) {
-                // The client's socket as Linux lists it: its port, and that it asks (02) in less than 65536 / 100 s.
+                // The client's socket in /proc/net/tcp: its port, and a keepalive timer (02) below 65536 / 100 s.
                 var asksSoon = Pattern.compile(
                         "^ *[0-9]+: [0-9A-F]+:%04X .* 02:0000".formatted(connection.getPort()), Pattern.MULTILINE);
                 Await.await("a question to come", SOON, () -> {
-                    var six = Path.of("/proc/net/tcp6"); // isn't there without IPv6
+                    var six = Path.of("/proc/net/tcp6"); // absent without IPv6
                     var sockets = Files.readString(Path.of("/proc/net/tcp"))
                             + (Files.exists(six) ? Files.readString(six) : "");
                     return asksSoon.matcher(sockets).find();

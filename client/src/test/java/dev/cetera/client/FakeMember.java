@@ -69,39 +69,38 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// A member that does what a test tells it: refuses, says nothing, or answers. Its watch streams are in the
-/// test's hands.
+/// A scripted member that rejects, ignores or serves requests. The test drives its watch streams.
 final class FakeMember implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// The lease that is granted, whoever asks for one.
+    /// The ID of every granted lease.
     static final long GRANTED = 77;
 
-    /// What the next requests are refused with, in order.
+    /// The errors for the next requests, in order.
     final Queue<Status> refusals = new ConcurrentLinkedQueue<>();
     /// All requests but those of the health service, by method.
     final List<String> asked = new CopyOnWriteArrayList<>();
-    /// The methods that were asked for by who wants no answer of a member without a leader.
+    /// The methods that were called with the `hasleader` metadata.
     final Set<String> needLeader = ConcurrentHashMap.newKeySet();
-    /// The connections on which a method was asked for, by their other ends.
+    /// The remote addresses from which each method was called.
     final Map<String, Set<SocketAddress>> callers = new ConcurrentHashMap<>();
     final BlockingQueue<WatchStream> watchStreams = new LinkedBlockingQueue<>();
     final AtomicBoolean silent = new AtomicBoolean();
-    /// That were made to it, until now.
+    /// The number of connections accepted so far.
     final AtomicInteger connections = new AtomicInteger();
     final AtomicInteger logins = new AtomicInteger();
     final AtomicLong keepAliveTtl = new AtomicLong(1);
-    /// When it was last asked for a lease, by [System#nanoTime].
+    /// The [System#nanoTime] of the latest lease grant request.
     final AtomicLong askedForLease = new AtomicLong();
-    /// Leases that are gone.
+    /// Leases whose renewal returns a TTL of 0.
     final Set<Long> gone = ConcurrentHashMap.newKeySet();
-    /// Leases whose revocation is not answered before this is done.
+    /// Leases whose revocation gets no response until the future completes.
     final Map<Long, CompletableFuture<?>> stuck = new ConcurrentHashMap<>();
-    /// Leases whose renewal ends the stream, as nobody may renew them.
+    /// Leases whose renewal ends the stream, with "permission denied".
     final Set<Long> denied = ConcurrentHashMap.newKeySet();
-    /// Answers to puts wait for it.
+    /// Releases the responses to blocked puts.
     final CountDownLatch mayAnswerPuts = new CountDownLatch(1);
     final AtomicBoolean slowPuts = new AtomicBoolean();
     /// The methods of the requests that passed the checks for a leader, in order.
@@ -114,13 +113,13 @@ final class FakeMember implements AutoCloseable {
     volatile boolean quorumLost;
     /// The error for every request, as at a learner.
     volatile @Nullable Status rejectsAll;
-    /// The only token that is good, if there is one.
+    /// The only valid token; null if authentication is disabled.
     volatile @Nullable String goodToken;
 
-    /// What it says of where clients find the members.
+    /// The client URLs of the voter in the member list.
     volatile List<String> clientUrls = List.of();
 
-    /// The same of a learner beside it.
+    /// The client URLs of the learner in the member list.
     volatile List<String> learnerUrls = List.of();
 
     volatile String version = "3.3.27";
@@ -196,8 +195,7 @@ final class FakeMember implements AutoCloseable {
                 .build();
     }
 
-    /// Knows no more of the health service than that there is none; but when it is silent it doesn't say even
-    /// that.
+    /// Responds to health checks with `UNIMPLEMENTED`, unless the member is unresponsive.
     private static ServerServiceDefinition health() {
         return ServerServiceDefinition.builder("grpc.health.v1.Health")
                 .addMethod(
@@ -214,7 +212,7 @@ final class FakeMember implements AutoCloseable {
                 .build();
     }
 
-    /// Counts, refuses, or leaves requests without an answer.
+    /// Records each request, and rejects or ignores it as the test has configured.
     private final class Gate implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -289,7 +287,7 @@ final class FakeMember implements AutoCloseable {
         }
     }
 
-    /// One watch stream, in the test's hands.
+    /// One watch stream, which the test drives.
     static final class WatchStream {
         final BlockingQueue<WatchRequest> requests = new LinkedBlockingQueue<>();
         private final StreamObserver<WatchResponse> answers;
@@ -414,7 +412,7 @@ final class FakeMember implements AutoCloseable {
         }
     }
 
-    /// Tells of one leader.
+    /// Reports one leader.
     private final class Elections extends ElectionGrpc.ElectionImplBase {
         @Override
         public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answers) {
@@ -425,7 +423,7 @@ final class FakeMember implements AutoCloseable {
         }
     }
 
-    /// Says its version; of a snapshot it sends one piece and then nothing more.
+    /// Reports its version. A snapshot stalls after the first chunk.
     private final class Snapshots extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {

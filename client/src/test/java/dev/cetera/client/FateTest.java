@@ -28,7 +28,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What is said of requests that end before their answer: whether a member may have them.
+/// Whether a request that ends without a response is reported as possibly applied.
 class FateTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -40,7 +40,7 @@ class FateTest {
         return Client.builder().endpoints("127.0.0.1:1");
     }
 
-    /// Asked of the transport, since a future that is canceled doesn't tell what became of the request.
+    /// Calls the transport directly, because a canceled future does not report the request's outcome.
     private CompletableFuture<RangeResponse> read(Client client) {
         return client.over(channel, CallOptions.DEFAULT)
                 .transport()
@@ -56,7 +56,7 @@ class FateTest {
                         });
     }
 
-    /// The time of this one is over while its metadata is made.
+    /// The deadline expires while the metadata supplier runs.
     @Test
     void whatWasCalledNotAppliedIsNotSentAfterwards() {
         var over = new CompletableFuture<String>();
@@ -74,14 +74,14 @@ class FateTest {
 
     @Test
     void whatIsGivenUpWhileItIsUnderWayMayHaveArrived() {
-        // Answers have no thread to come on.
+        // The executor drops all tasks, so no response is delivered.
         var client = evidence.closing(new Client(nowhere().config(), task -> {}));
         read(client).cancel(true);
         assertThat(channel.calls).hasValue(1);
         assertThat(mayHaveArrived).containsExactly(true);
     }
 
-    /// Nobody is there to take them, and nobody is to get them later, over what is written then.
+    /// No member is reachable. The requests must not be sent later, where they could overwrite newer writes.
     @Test
     void whoseFutureRunsOutOfTimeIsGivenUpBeforeAnybodyHearsOfIt() {
         var ended = new CopyOnWriteArrayList<String>();
@@ -122,7 +122,7 @@ class FateTest {
         isGivenUpBeforeItGoesAgain(new ScriptedChannel.Failure(Status.DEADLINE_EXCEEDED, false));
     }
 
-    /// The first attempt may have made it follow.
+    /// The first attempt may have transferred the leadership.
     @Test
     void aRefusalSaysNothingOfTheTimeBefore() {
         channel.failures.add(new ScriptedChannel.Failure(Status.UNAVAILABLE, true));

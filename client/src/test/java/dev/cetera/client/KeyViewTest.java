@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What a view makes of history that is gone.
+/// How a view recovers from compaction.
 class KeyViewTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -113,7 +113,7 @@ class KeyViewTest {
         pages.answer(page(10, false, "a"));
         var view = view();
         view.onChange(changes -> {
-            throw new IllegalStateException("as the test wants it");
+            throw new IllegalStateException("injected by the test");
         });
         var told = new CopyOnWriteArrayList<WatchEvent>();
         view.onChange(told::addAll);
@@ -152,7 +152,7 @@ class KeyViewTest {
         assertThat(view.ended()).isNotDone();
     }
 
-    /// Answers the next request for a watch.
+    /// Rejects the next watch request as compacted.
     private static void refuseAsCompacted(FakeMember.WatchStream stream) throws InterruptedException {
         stream.requests.poll(30, TimeUnit.SECONDS);
         stream.send(WatchResponse.newBuilder()
@@ -168,7 +168,7 @@ class KeyViewTest {
         return new GetResponse(new Header(1, 1, revision, 1), List.of(kv), more, 1);
     }
 
-    /// Answers as the test says, in order.
+    /// Returns the scripted responses in order.
     private static final class Pages implements AsyncKV {
         private final ConcurrentLinkedQueue<CompletableFuture<GetResponse>> answers = new ConcurrentLinkedQueue<>();
         private final List<Op.Get> asked = new CopyOnWriteArrayList<>();

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// When a lease is taken to be lost.
+/// Lease renewal, failover, and when a lease counts as lost.
 class LeaseTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -95,7 +95,7 @@ class LeaseTest {
         var other = silent == first ? second : first;
         silent.silent.set(true);
         client.lease().keepAlive(granted(5, 60, 30), why -> {});
-        // Over in less than the 5 s that an answer about the long one may take.
+        // This lease expires before the 5 s timeout of the long lease's renewal.
         var held = client.lease().keepAlive(granted(6, 8, 3), why -> {});
         Await.await("a renewal over the other", SOON, () -> other.count("renewal of 6") > 0);
         assertThat(held.isAlive()).isTrue();
@@ -216,7 +216,7 @@ class LeaseTest {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
         Executor full = task -> {
-            throw new RejectedExecutionException("as the test wants it");
+            throw new RejectedExecutionException("injected by the test");
         };
         var over = withoutQueue();
         over.shutdown();
@@ -259,13 +259,13 @@ class LeaseTest {
         assertRenewalsGoOnAfter(new OutOfMemoryError("unable to create native thread"));
     }
 
-    /// As when the heap is full, so that nothing can be put off either.
+    /// With a full heap, the task cannot be postponed either.
     @Test
     void renewalsGoOnAfterAMomentInWhichNothingWorked() throws Exception {
-        assertRenewalsGoOnAfter(new InternalError("as the test wants it"));
+        assertRenewalsGoOnAfter(new InternalError("injected by the test"));
     }
 
-    /// @param failure of the pool, once
+    /// @param failure thrown once by the executor
     private void assertRenewalsGoOnAfter(Error failure) throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
@@ -273,7 +273,7 @@ class LeaseTest {
         evidence.closing(pool::shutdown);
         var fails = new AtomicBoolean();
         Executor executor = task -> {
-            // The timer's thread hands over what goes on after a pause.
+            // The timer thread submits the delayed tasks.
             if (Thread.currentThread().getName().equals("cetera-client-timer") && fails.compareAndSet(true, false)) {
                 throw failure;
             }
@@ -289,7 +289,7 @@ class LeaseTest {
         Await.await("more renewals", SOON, () -> member.count("renewal") >= before + 2);
     }
 
-    /// As when there is no memory to tell of it.
+    /// The close callback can be lost when memory runs out.
     @Test
     void renewalsGoOnThoughNobodySaysThatTheirStreamHasEnded() throws Exception {
         var member = evidence.closing(new FakeMember(1));
@@ -305,7 +305,7 @@ class LeaseTest {
         Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
     }
 
-    /// Keeps to itself that the first call has ended.
+    /// Drops the close callback of the first call.
     private static final class FirstEndUntold implements ClientInterceptor {
         private final AtomicBoolean told = new AtomicBoolean();
 
@@ -334,7 +334,7 @@ class LeaseTest {
                 Client.builder().endpoints(member.endpoint()).executor(executor).connect());
     }
 
-    /// When its thread is busy, whoever hands a task over runs it; when it is shut down, nobody does.
+    /// Runs a task on the submitting thread when its own is busy, and drops it after shutdown.
     private static ThreadPoolExecutor withoutQueue() {
         return new ThreadPoolExecutor(
                 1, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), new ThreadPoolExecutor.CallerRunsPolicy());

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What a channel hears of a service.
+/// The addresses that the name resolver reports to a channel.
 class NamedServicesTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 

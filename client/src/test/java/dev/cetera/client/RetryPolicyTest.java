@@ -19,14 +19,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The rules for sending again, as one table: every request of the API under every kind of failure. What is
-/// the same done twice goes again when the member or the way to it failed; what is not goes again only if it
-/// surely never left.
+/// The retry rules as one table: every request of the API under every kind of failure. An idempotent request is retried
+/// after a member or connection failure; any other only if it was definitely not sent.
 class RetryPolicyTest {
     private static final Key KEY = Key.of("k");
 
-    /// @param repeatable whether a request goes again that is the same done twice
-    /// @param others whether any other goes again
+    /// @param repeatable whether an idempotent request is retried
+    /// @param others whether any other request is retried
     private record Rule(Status failure, boolean sent, boolean repeatable, boolean others) {}
 
     private static final List<Rule> RULES = List.of(
@@ -47,12 +46,12 @@ class RetryPolicyTest {
             new Rule(Refusal.TOO_MANY_REQUESTS.status(), true, false, false),
             new Rule(Refusal.LEASE_NOT_FOUND.status(), true, false, false));
 
-    /// How gRPC tells of a stream that a member has reset.
+    /// gRPC's status for a stream that a member has reset.
     private static Status cutOff() {
         return Status.CANCELLED.withDescription("RST_STREAM closed stream. HTTP/2 error code: CANCEL");
     }
 
-    /// How gRPC tells of a connection that is closed while it is written to.
+    /// gRPC's status for a connection that closes during a write.
     private static Status closed() {
         return Status.UNKNOWN.withDescription("channel closed").withCause(new ClosedChannelException());
     }

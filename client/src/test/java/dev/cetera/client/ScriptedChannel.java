@@ -14,9 +14,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// A channel whose calls end as the test says: in order with `failures`, then with empty answers.
+/// A channel whose calls fail with `failures` in order, and then succeed with empty responses.
 final class ScriptedChannel extends Channel {
-    /// @param sent whether the request left before it failed
+    /// @param sent whether the request was sent before it failed
     record Failure(Status status, boolean sent) {}
 
     final Queue<Failure> failures = new ConcurrentLinkedQueue<>();

@@ -61,7 +61,7 @@ class SessionTest {
         assertThat(CompletableFuture.runAsync(session::close)).succeedsWithin(SOON);
     }
 
-    /// So it costs no memory to ask again and again.
+    /// Repeated calls therefore allocate nothing.
     @Test
     void allWhoAskForTheLossShareAFutureThatNoneOfThemCanEnd() throws IOException {
         var member = evidence.closing(new FakeMember(1));
@@ -83,7 +83,7 @@ class SessionTest {
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
         member.refusals.add(Refusal.TOO_MANY_REQUESTS.status());
-        // The place has a lease then, and the member knows no transactions.
+        // The retry grants the waiter's lease; the transaction then fails as unimplemented.
         assertThatThrownBy(() -> new Mutex(session, "m").tryLock()).isInstanceOf(RefusedException.class);
         assertThat(member.count("LeaseGrant")).isEqualTo(2);
     }
@@ -95,7 +95,7 @@ class SessionTest {
         member.stuck.put(FakeMember.GRANTED, new CompletableFuture<>());
         var client = evidence.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
-        // Its place has a lease, and then the member knows no transactions.
+        // The waiter's lease is granted; the transaction then fails as unimplemented.
         assertThatThrownBy(() -> new Mutex(session, "m").tryLock()).isInstanceOf(RefusedException.class);
         var closing = CompletableFuture.runAsync(session::close);
         assertThatThrownBy(() -> closing.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);

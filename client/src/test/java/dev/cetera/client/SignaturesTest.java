@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Users of the client need not know what it is made of.
+/// The public API exposes no types of the client's dependencies.
 class SignaturesTest {
     private static final List<Class<?>> ONE_OF_EACH_PACKAGE = List.of(
             Client.class, Session.class, Leasing.class, Mirror.class, Namespace.class, OrderedKV.class, Naming.class);

@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What is left of a file that a snapshot was to be saved to.
+/// The state of the target file after saving a snapshot has failed.
 class SnapshotTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();

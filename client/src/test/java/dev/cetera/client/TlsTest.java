@@ -28,7 +28,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Whom the client believes, and what it shows of itself.
+/// Verification of server certificates, and client certificates.
 class TlsTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -59,7 +59,7 @@ class TlsTest {
         assertThat(careless.kv().within(SOON).get("a").count()).isEqualTo(1);
     }
 
-    /// The name has its port with it, as gRPC has it of an endpoint `a_b:1`.
+    /// The name includes the port, like gRPC's authority for the endpoint `a_b:1`.
     @Test
     void aNameWithAnUnderscoreIsLookedForInTheCertificateToo() throws IOException {
         var member = member("underscore", TlsServerCredentials.ClientAuth.NONE);
@@ -72,7 +72,7 @@ class TlsTest {
         assertThat(member.count("Range")).isEqualTo(1);
     }
 
-    /// As widespread recipes make it, and etcd takes it.
+    /// Common tutorials generate such certificates, and etcd accepts them.
     @Test
     void aMemberMayHaveAKeyForEnciphermentAlone() throws IOException {
         var member = member("encipherment", TlsServerCredentials.ClientAuth.NONE);
@@ -193,7 +193,7 @@ class TlsTest {
     @Test
     void filesThatChangeAreReadAgain() throws IOException {
         var member = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
-        // An authority that didn't make the member's certificate, until the right one is put in its place.
+        // A CA that did not sign the member's certificate, later replaced with the right one.
         var trusted = evidence.directory().resolve("trusted.pem");
         Files.copy(file("rsa"), trusted);
         var client = connect(member, Tls.trusting(trusted).withCertificate(file("rsa"), file("rsa-pkcs8")));
@@ -203,7 +203,7 @@ class TlsTest {
         Files.setLastModifiedTime(trusted, FileTime.from(Instant.now().plusSeconds(5)));
         assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
 
-        // What can't be used leaves what was there before; connections to come use it.
+        // After an invalid update, new connections still use the previous CA.
         Files.writeString(trusted, "no certificate");
         client.endpoints(List.of(member.endpoint() + "/"));
         assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);

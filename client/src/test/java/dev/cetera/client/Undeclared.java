@@ -2,13 +2,13 @@ package dev.cetera.client;
 
 import java.io.IOException;
 
-/// Throws what Java wants declared, as code in other languages may.
+/// Throws a checked exception without declaring it, as other JVM languages may.
 final class Undeclared {
     private Undeclared() {}
 
     /// Never returns.
     static RuntimeException exception() {
-        return Undeclared.<RuntimeException>hidden(new IOException("as the test wants it"));
+        return Undeclared.<RuntimeException>hidden(new IOException("injected by the test"));
     }
 
     @SuppressWarnings("unchecked") // the cast is for the compiler alone

@@ -49,7 +49,7 @@ class UpgradeGuideClientTest {
         assertThat(member.count("Put")).isEqualTo(2);
     }
 
-    /// The limit is the member's, so its refusal is what arrives.
+    /// The request is within the client's limit, so the member's error is returned.
     @Test
     void whatIsTooLargeForTheMemberIsItsRequestTooLarge() throws IOException {
         var member = member();

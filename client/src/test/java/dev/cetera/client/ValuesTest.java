@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/// Keys, ranges, conditions, records of DNS.
+/// Keys, values, ranges, comparisons and version parsing.
 class ValuesTest {
     @Test
     void thePrefixEndIsBehindAllKeysWithThePrefix() {

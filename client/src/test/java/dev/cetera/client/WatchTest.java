@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What a watch makes of what members do, with a member that does what the test says.
+/// Watches against a scripted member.
 class WatchTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final KeyRange KEYS = KeyRange.prefix("k");
@@ -77,7 +77,7 @@ class WatchTest {
         var second = next();
         assertThat(create(second).getStartRevision()).isEqualTo(13);
         second.send(created(0, 20));
-        // A member that sends again what was seen does no harm.
+        // An event that the member sends again is skipped.
         second.send(events(0, 12));
         second.send(events(0, 13));
         Await.await("three events", SOON, () -> seen.size() == 3);
@@ -95,7 +95,7 @@ class WatchTest {
         var watcher = new Watcher(
                 new WatchMultiplexer(client.over(channel, CallOptions.DEFAULT)), KEYS, WatchOption.DEFAULTS, () -> {
                     if (noMemory.compareAndSet(true, false)) {
-                        throw new OutOfMemoryError("as the test wants it");
+                        throw new OutOfMemoryError("injected by the test");
                     }
                     told.release();
                 });
@@ -136,7 +136,7 @@ class WatchTest {
         assertThat(System.nanoTime() - sent).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(400));
     }
 
-    /// Reads answers, but the second as if it filled the heap.
+    /// Fails to parse the second response with an OutOfMemoryError.
     private static final class SecondTooLarge implements ClientInterceptor {
         private final AtomicInteger answers = new AtomicInteger();
 
@@ -151,7 +151,7 @@ class WatchTest {
                 @Override
                 public A parse(InputStream stream) {
                     if (answers.incrementAndGet() == 2) {
-                        throw new OutOfMemoryError("as the test wants it");
+                        throw new OutOfMemoryError("injected by the test");
                     }
                     return method.parseResponse(stream);
                 }
@@ -183,7 +183,7 @@ class WatchTest {
         stream.send(created(0, 10));
         stream.fail(Status.UNAVAILABLE);
 
-        // The member has started anew, and knows no tokens.
+        // The member has restarted and lost its tokens.
         var second = next();
         create(second);
         member.goodToken = "second";
@@ -196,7 +196,7 @@ class WatchTest {
         assertThat(ended.get(30, TimeUnit.SECONDS)).hasMessageEndingWith("etcdserver: permission denied");
     }
 
-    /// As after a change of accounts, and when they are turned on after the client has connected.
+    /// A token becomes stale when users or roles change, or when authentication is enabled after connecting.
     @Test
     void aWatchThatIsRefusedForAnOldTokenIsMadeWithANewOne() throws Exception {
         member.goodToken = "first";
@@ -444,7 +444,7 @@ class WatchTest {
                 last = batches.next().events().get(0).revision();
             }
             assertThat(last).isEqualTo(14);
-            // What was on its way when it was taken off comes once more.
+            // The events that were in flight when the watch was paused are sent again.
             long from = create(stream).getStartRevision();
             assertThat(from).isBetween(17L, 19L);
             stream.send(created(1, 50));
@@ -533,7 +533,7 @@ class WatchTest {
                 }));
     }
 
-    /// @param begin makes a watch that does some work for each batch
+    /// @param begin starts a watch that runs the given work for each batch
     private void assertLeavesTheOnlyThread(BiConsumer<Watch, Runnable> begin) throws Exception {
         var pool = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
         evidence.closing(pool::shutdown);

@@ -30,7 +30,7 @@ final class ProxyConnection {
     private volatile int port;
     private volatile long senderId;
 
-    /// The last bytes of the request stream read so far. Confined to the thread `requests`.
+    /// The last bytes of the request stream read so far. Confined to the thread that copies requests.
     private String tail = "";
 
     /// Creates a connection that has not been started.

@@ -56,7 +56,7 @@ final class Signals {
         }
     }
 
-    /// Calls `received` on a JVM thread with the number of each SIGINT or SIGTERM.
+    /// Calls the listener on a JVM thread with the number of each SIGINT or SIGTERM.
     static void handle(IntConsumer received) {
         try {
             var signalType = Class.forName("sun.misc.Signal");

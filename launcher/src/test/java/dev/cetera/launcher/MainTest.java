@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class MainTest {
-    /// Where a port stays free until it is used: whoever connects to somebody takes one of 127.0.0.1.
+    /// A port of this address stays free until it is bound; outgoing connections take ports of 127.0.0.1.
     private static final String QUIET = "127.0.0.77";
 
     @TempDir
@@ -64,7 +64,7 @@ final class MainTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
-    /// A member that is ready at once, or when it is said.
+    /// A member that is ready at once, or when the test completes its future.
     private static final class Fake implements NodeFactory, NodeFactory.Running {
         private final FakeNode node = new FakeNode();
         private final CompletableFuture<Void> ready;
@@ -99,7 +99,7 @@ final class MainTest {
         @Override
         public void handOver() throws InterruptedException {
             whileHandingOver.run();
-            if (Thread.interrupted()) { // as whoever waits for another member
+            if (Thread.interrupted()) { // like a real wait for the new leader
                 throw new InterruptedException();
             }
             handedOver = !closed;
@@ -122,7 +122,7 @@ final class MainTest {
         }
     }
 
-    /// A member that nobody speaks to.
+    /// A receiver that gets no raft messages.
     private static final class Deaf implements RaftReceiver {
         @Override
         public long memberId() {
@@ -175,7 +175,7 @@ final class MainTest {
         public void removed() {}
     }
 
-    /// A server takes the log of the whole process for itself; later tests have one too.
+    /// The server replaces the logging configuration of the process, which later tests need.
     @AfterEach
     void giveBackTheLog() throws IOException {
         LogManager.getLogManager().readConfiguration();
@@ -297,7 +297,7 @@ final class MainTest {
         assertThat(fake.closed).isTrue();
     }
 
-    /// Scripts let the system choose a port, and read here which.
+    /// Scripts listen on port 0 and read the bound port from the log.
     @Test
     void theAddressesThatAreServedAreToldAsTheyCameToBe() throws Exception {
         var args = arguments();
@@ -344,7 +344,7 @@ final class MainTest {
                 .build();
     }
 
-    /// It would apply nothing while systemd, say, is told.
+    /// Otherwise the member would apply nothing while a dependent, such as the systemd notification, runs.
     @Test
     void whatWaitsForAMemberToServeDoesNotHoldItUp() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
@@ -356,8 +356,8 @@ final class MainTest {
         }
     }
 
-    /// Whoever is sent away goes to the others at once, where nobody may lead yet; and until all are gone
-    /// leadership may have come back.
+    /// Disconnected clients move to the other members at once, so those need a leader first. Leadership may return
+    /// while the clients drain.
     @Test
     void leadershipIsHandedOnWhileClientsAreServedAndOnceMoreWhenTheyAreGone() throws Exception {
         var fake = new Fake();
@@ -391,7 +391,7 @@ final class MainTest {
                 () -> before.containsAll(InternalChannelz.instance().getServers(0, 1000).servers));
     }
 
-    /// As where the application brings another gRPC.
+    /// An application may supply an incompatible gRPC version.
     @Test
     void aStartThatEndsWithAnErrorLeavesNoMemberRunning() {
         var fake = new Fake();
@@ -403,7 +403,7 @@ final class MainTest {
         assertThat(fake.closed).isTrue();
     }
 
-    /// Whoever is told may close the member, and that waits for the member's threads.
+    /// The callback may close the member, which waits for the member's threads.
     @Test
     void theEndIsToldOnAThreadOfItsOwnAndToThoseWhoWaitForTheMemberToServe() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
@@ -433,7 +433,7 @@ final class MainTest {
                 .withMessageContaining("the member was closed");
     }
 
-    /// It may be started again then.
+    /// The caller may restart the member as soon as `close` returns.
     @Test
     void whoeverClosesAMemberGoesOnWhenItIsClosed() throws Exception {
         var fake = new Fake();

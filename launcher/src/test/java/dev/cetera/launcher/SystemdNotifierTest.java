@@ -122,7 +122,7 @@ final class SystemdNotifierTest {
         assertThat(missed).isEqualTo(lines);
     }
 
-    /// What a service is that may not execute what Netty brings.
+    /// A service that may not load Netty's native library.
     static final class Hardened {
         static void main(String[] args) {
             SystemdNotifier.of(Map.of("NOTIFY_SOCKET", args[0])).ready();

@@ -16,8 +16,8 @@ public final class Await {
 
     private Await() {}
 
-    /// Polls until `condition` is true. An exception from the condition counts as false, and becomes the cause of
-    /// the [AssertionError] if `deadline` passes.
+    /// Polls until `condition` is true. An exception from the condition counts as false, and becomes the cause of the
+    /// [AssertionError] if the timeout expires.
     public static void await(String what, Duration deadline, Callable<Boolean> condition) {
         long start = System.nanoTime();
         @Nullable Exception last = null;

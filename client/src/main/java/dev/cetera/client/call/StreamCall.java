@@ -29,6 +29,6 @@ public interface StreamCall<Q, A> {
     /// Allows `count` more responses to be delivered.
     void request(int count);
 
-    /// Cancels the stream. The listener receives `closed`.
+    /// Cancels the stream. The listener receives its last callback.
     void cancel();
 }

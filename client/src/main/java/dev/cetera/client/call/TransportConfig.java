@@ -33,7 +33,7 @@ public record TransportConfig(
         Supplier<Map<String, String>> metadata,
         Observer observer) {
 
-    /// The endpoints that `security` applies to.
+    /// The endpoints that the TLS settings apply to.
     public enum Scope {
         ALL,
         /// Endpoints with the scheme `http` use plaintext.

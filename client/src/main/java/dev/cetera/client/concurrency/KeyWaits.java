@@ -20,7 +20,7 @@ final class KeyWaits {
         }
     }
 
-    /// Blocks until a key in the range has changed at revision `from` or later. Also returns if that history is
+    /// Blocks until a key in the range has changed at the given revision or later. Also returns if that history is
     /// compacted.
     static void awaitChange(Client client, KeyRange keys, long from, WatchOption.Events kind) {
         try (var events = client.watch().open(keys, changes(from, kind))) {

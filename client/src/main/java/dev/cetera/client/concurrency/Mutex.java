@@ -43,7 +43,7 @@ public final class Mutex {
         return lock(SessionDeadline.of(session));
     }
 
-    /// Waits up to `limit` for the lock, including time spent on unresponsive members. Returns empty on timeout.
+    /// Waits up to the timeout for the lock, including time spent on unresponsive members. Returns empty on timeout.
     public Optional<Held> tryLock(Duration limit) {
         try {
             return Optional.of(lock(SessionDeadline.of(session, limit)));

@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /// Bounds waiting and retries: they continue while the session is alive, up to an optional timeout.
 ///
-/// @param limitNanos the timeout, measured from `beganNanos`; [Long#MAX_VALUE] for none
+/// @param limitNanos the timeout, measured from the start; [Long#MAX_VALUE] for none
 record SessionDeadline(Session session, long beganNanos, long limitNanos) {
     /// The timeout of one attempt, which bounds the delay that an unresponsive member causes.
     private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -24,7 +24,7 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
         return new SessionDeadline(session, System.nanoTime(), limit.toNanos());
     }
 
-    /// Returns the remaining time, at most `mostNanos`.
+    /// Returns the remaining time, up to the given maximum.
     ///
     /// @throws ClientException if the session is lost
     /// @throws DeadlineException if the deadline has expired
@@ -39,7 +39,7 @@ record SessionDeadline(Session session, long beganNanos, long limitNanos) {
         return Duration.ofNanos(Math.min(left, mostNanos));
     }
 
-    /// Retries `work` until it succeeds or fails permanently. Its argument is the timeout of the attempt.
+    /// Retries a function until it succeeds or fails permanently. Its argument is the timeout of the attempt.
     <T> T retry(Function<Duration, T> work) {
         while (true) {
             var left = left(REQUEST_NANOS);

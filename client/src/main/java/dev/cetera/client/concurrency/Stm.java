@@ -64,7 +64,7 @@ public final class Stm {
                 .orElse(Long.MAX_VALUE - 1);
     }
 
-    /// Runs `code` repeatedly until its transaction commits.
+    /// Runs a function repeatedly until its transaction commits.
     ///
     /// @throws dev.cetera.client.EtcdException if a request fails; if its fate is unknown, the transaction may have
     ///     committed

@@ -129,7 +129,7 @@ final class WaiterKey {
         return Compare.createRevision(key).equalTo(number);
     }
 
-    /// Returns whether no key in `before` has a lower create revision.
+    /// Returns whether no key in the given range has a lower create revision.
     ///
     /// @throws ClientException if this key was lost
     boolean hasTurn(KeyRange before, SessionDeadline deadline) {
@@ -158,7 +158,7 @@ final class WaiterKey {
 
     private record Predecessor(Key key, long seenAt) {}
 
-    /// Blocks until no key in `before` has a lower create revision. Leaves the queue on any failure.
+    /// Blocks until no key in the given range has a lower create revision. Leaves the queue on any failure.
     void awaitTurn(KeyRange before, SessionDeadline deadline) {
         try {
             for (var next = predecessor(before, deadline); next.isPresent(); next = predecessor(before, deadline)) {

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// change to be either unowned or owned by this client through exactly the known leasing key. If that guard fails, the
 /// response lists the existing leasing keys; their owners are asked to release them, and the write is retried.
 ///
-/// For a range, the guard is that no leasing key was created after `listed`: the revision at which every leasing key
-/// either belonged to this client or has since been deleted.
+/// For a range, the guard is that no leasing key was created after the last listing: the revision at which every
+/// leasing key either belonged to this client or has since been deleted.
 ///
 /// Confined to the current attempt; attempts are sequential.
 final class GuardedWrite<T extends OpResponse> {

@@ -267,7 +267,7 @@ final class LeaseCache {
 
     // Writes
 
-    /// Returns whether the key is owned through the leasing key with create revision `since`.
+    /// Returns whether the key is owned through the leasing key with the given create revision.
     boolean has(Key key, long since) {
         lock.lock();
         try {

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// try (var leasing = Leasing.open(client, "leasing/")) {
 ///     var kv = leasing.kv();
 ///     kv.get("config"); // from the members
-///     kv.get("config"); // from here, until somebody writes it
+///     kv.get("config"); // from the cache, until a client writes it
 /// }
 /// ```
 ///

@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /// The deadline of an operation, covering all its requests and waits.
 ///
-/// @param nanos the timeout, measured from `beganNanos`; [#NONE] for none
+/// @param nanos the timeout, measured from the start; [#NONE] for none
 record OperationDeadline(long beganNanos, long nanos) {
     static final long NONE = Long.MAX_VALUE;
 
@@ -19,7 +19,7 @@ record OperationDeadline(long beganNanos, long nanos) {
         return nanos == NONE ? NONE : nanos - (System.nanoTime() - beganNanos);
     }
 
-    /// Returns a view of `all` whose timeout is the remaining time.
+    /// Returns a view of a KV whose timeout is the remaining time.
     ///
     /// @throws DeadlineException if the deadline has expired
     AsyncKV in(AsyncKV all) {

@@ -34,7 +34,7 @@ record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
         return keys.isEmpty() && ranges.isEmpty();
     }
 
-    /// Returns whether this set overlaps `others`.
+    /// Returns whether this set overlaps the given range.
     boolean overlaps(KeyRange others) {
         return keys.stream().anyMatch(others::contains)
                 || ranges.stream().anyMatch(range -> beginsBeforeEnd(range, others) && beginsBeforeEnd(others, range));

@@ -39,7 +39,7 @@ public final class Mirror {
         return revision;
     }
 
-    /// Passes all keys at the mirror's revision to `pages`, in key order and one page at a time.
+    /// Passes all keys at the mirror's revision to the consumer, in key order and one page at a time.
     public void base(Consumer<GetResponse> pages) {
         var from = keys;
         while (true) {

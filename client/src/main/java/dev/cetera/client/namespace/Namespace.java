@@ -31,7 +31,7 @@ public final class Namespace {
         this.prefix = prefix;
     }
 
-    /// Returns a view of `all` that is confined to this namespace.
+    /// Returns a view of a KV that is confined to this namespace.
     public KV kv(KV all) {
         return KV.over(new NamespaceKV(all.async(), this));
     }

@@ -33,7 +33,7 @@ public final class OrderedKV implements AsyncKV {
         this.seen = seen;
     }
 
-    /// Returns a view of `all` with monotonic reads.
+    /// Returns a view of a KV with monotonic reads.
     public static KV over(KV all) {
         return KV.over(new OrderedKV(all.async(), new AtomicLong()));
     }

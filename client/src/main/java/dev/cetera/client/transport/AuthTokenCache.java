@@ -28,7 +28,7 @@ final class AuthTokenCache {
         this.executor = executor;
     }
 
-    /// Returns the cached token, or authenticates if there is none or it equals `refused`.
+    /// Returns the cached token, or authenticates if there is none or it equals the rejected one.
     CompletableFuture<String> current(@Nullable String refused) {
         CompletableFuture<String> result;
         lock.lock();

@@ -115,7 +115,7 @@ final class Balancer {
                 .anyMatch(endpoint -> endpoint.ready() && endpoint.member().isServing());
     }
 
-    /// Makes `only` the sole endpoint.
+    /// Replaces all endpoints with one.
     void use(Endpoint only) {
         endpoints = List.of(only);
     }
@@ -134,7 +134,8 @@ final class Balancer {
         return endpoints.stream().anyMatch(Endpoint::ready);
     }
 
-    /// Runs `task` once, when an endpoint connects or the balancer closes. Schedules it immediately if `now` is true.
+    /// Runs `task` once, when an endpoint connects or the balancer closes. Schedules it immediately if the condition
+    /// already holds.
     void whenReady(Runnable task, BooleanSupplier now) {
         waiting.add(task);
         // Checked after the task is queued, so that no wakeup is missed.

@@ -17,12 +17,13 @@ public final class ChainedFuture<T> extends CallFuture<T> {
         return pending;
     }
 
-    /// Passes the response to `next`. If the request fails, so does this future.
+    /// Passes the response to the callback. If the request fails, so does this future.
     public <A> void then(CompletableFuture<A> request, Consumer<A> next) {
         then(request, next, this::fail);
     }
 
-    /// Passes the response to `next`, or the failure to `otherwise`. One of them runs even if this future was canceled.
+    /// Passes the response to the first callback, or the failure to the second. One of them runs even if this future
+    /// was canceled.
     public <A> void then(CompletableFuture<A> request, Consumer<A> next, Consumer<Throwable> otherwise) {
         inFlight = request;
         if (isOver()) {

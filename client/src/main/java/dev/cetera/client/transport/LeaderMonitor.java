@@ -78,8 +78,8 @@ final class LeaderMonitor {
         }
     }
 
-    /// Whether a write should not go to `chosen` yet, because an election may be in progress. A member that still
-    /// follows the failed leader would lose the write, and one without a leader may be cut off.
+    /// Whether a write should not go to the given endpoint yet, because an election may be in progress. A member that
+    /// still follows the failed leader would lose the write, and one without a leader may be cut off.
     boolean awaitsElection(Endpoint chosen) {
         for (var endpoint : balancer.endpoints()) {
             if (mayBeElecting(endpoint)

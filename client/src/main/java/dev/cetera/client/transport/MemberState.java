@@ -36,7 +36,7 @@ final class MemberState {
         /// Whether the call can continue on another member without taking effect twice.
         boolean isRepeatable();
 
-        /// Ends the call with [CallFailure#EVICTED]. May be called more than once.
+        /// Ends the call with [Failures#EVICTED]. May be called more than once.
         void evict();
     }
 

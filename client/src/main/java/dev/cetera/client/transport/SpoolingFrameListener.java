@@ -116,8 +116,8 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
                 && data.getInt(data.readerIndex() + 1) == data.readableBytes() - PREFIX_BYTES;
     }
 
-    /// Moves one byte of a prefix, or bytes of one message, to `passed` or the spool. Returns how many of them gRPC
-    /// will not account for.
+    /// Moves one byte of a prefix, or bytes of one message, to gRPC's buffer or the spool. Returns how many of them
+    /// gRPC will not account for.
     private int readSome(Position position, ByteBuf data, ByteBuf passed) throws IOException {
         if (position.remainingBytes == 0) {
             position.prefix = position.prefix << Byte.SIZE | data.readUnsignedByte();

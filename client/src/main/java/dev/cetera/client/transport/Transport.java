@@ -118,7 +118,7 @@ public final class Transport {
         balancer.wake();
     }
 
-    /// Makes a unary call. `answer` maps the response to the result, and `words` maps a failure to an exception.
+    /// Makes a unary call. One function maps the response to the result, and the other maps a failure to an exception.
     public <Q, A, R> CompletableFuture<R> call(
             MethodDescriptor<Q, A> method,
             Q request,
@@ -147,7 +147,7 @@ public final class Transport {
         return reply;
     }
 
-    /// Opens a stream, preferably on a different endpoint than that of `failed`.
+    /// Opens a stream, preferably on a different endpoint than that of the failed stream.
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method,
             CallSettings call,

@@ -44,7 +44,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
     @GuardedBy("sending")
     private @Nullable List<Q> replay = new ArrayList<>();
 
-    /// The number of responses requested while `replay` was kept.
+    /// The number of responses requested while the stream could still move.
     @GuardedBy("sending")
     private long demand;
 

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// When what is kept is answered with, and when not.
+/// When the cache serves a key, and when it evicts it.
 class LeaseCacheTest {
     private static final Key K = Key.of("k");
 
@@ -40,7 +40,7 @@ class LeaseCacheTest {
         assertThat(cache.acquired(key, kv(key, 2, 0), at(since))).isEmpty();
     }
 
-    /// The revision that it was written at, 0 if it doesn't exist, nothing if a member must be asked.
+    /// Returns the key's mod revision, 0 if it does not exist, or empty on a cache miss.
     private Optional<Long> read() {
         return Optional.ofNullable(cache.get(Op.get(K)))
                 .map(answer -> answer.first().map(KeyValue::modRevision).orElse(0L));
@@ -70,7 +70,7 @@ class LeaseCacheTest {
         var first = cache.beginWrite(WriteSet.of(Op.put("k", "1")));
         var second = cache.beginWrite(WriteSet.of(Op.delete(KeyRange.prefix(""))));
         assertThat(read()).isEmpty();
-        // The answer to the later one comes first.
+        // The response to the later write arrives first.
         assertThat(cache.written(second, left(13), 13)).isEmpty();
         assertThat(read()).isEmpty();
         assertThat(cache.written(first, left(12), 12)).isEmpty();
@@ -117,7 +117,7 @@ class LeaseCacheTest {
         cache.forget(K, 11);
         assertThat(cache.acquired(K, null, at(10))).containsExactly(new LeaseCache.Release(K, 10));
         assertThat(read()).isEmpty();
-        // One of an earlier owner says nothing.
+        // A revocation from before the acquisition is ignored.
         assertThat(cache.mayAcquire(K)).isTrue();
         cache.forget(K, 11);
         assertThat(cache.acquired(K, null, at(12))).isEmpty();

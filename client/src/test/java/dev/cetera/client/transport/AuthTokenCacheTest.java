@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import org.junit.jupiter.api.Test;
 
-/// Who waits for a login.
+/// Callers that wait for the same authentication.
 class AuthTokenCacheTest {
     @Test
     void whatOneDoesAboutALoginThatFailedHoldsUpNoOther() {
@@ -17,7 +17,7 @@ class AuthTokenCacheTest {
         var one = tokens.current(null).handle((token, failure) -> both.arriveAndAwaitAdvance());
         var other = tokens.current(null).handle((token, failure) -> both.arriveAndAwaitAdvance());
         var unused = CompletableFuture.runAsync(
-                () -> login.completeExceptionally(new IllegalStateException("as the test wants it")));
+                () -> login.completeExceptionally(new IllegalStateException("injected by the test")));
         assertThat(CompletableFuture.allOf(one, other)).succeedsWithin(Duration.ofSeconds(30));
     }
 }

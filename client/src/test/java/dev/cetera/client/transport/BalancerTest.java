@@ -10,7 +10,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/// Who waits for an endpoint, and what is left when one can't be made.
+/// Tasks that wait for an endpoint, and the cleanup after a failed update.
 class BalancerTest {
     @Test
     void whatFindsNoEndpointAllTheSameWaitsForTheNextTime() {
@@ -46,14 +46,14 @@ class BalancerTest {
         var balancer = new Balancer(
                 endpointAddress -> {
                     if (!endpointAddress.equals(good)) {
-                        throw new IllegalArgumentException("as the test wants it");
+                        throw new IllegalArgumentException("injected by the test");
                     }
                     return new Endpoint(
                             endpointAddress, any -> channel, timer, EndpointTest.settings(endpointAddress), () -> {});
                 },
                 Runnable::run);
         assertThatThrownBy(() -> balancer.update(List.of(good, EndpointAddress.parse("127.0.0.1:2"))))
-                .hasMessage("as the test wants it");
+                .hasMessage("injected by the test");
         assertThat(channel.isShutdown()).isTrue();
         assertThat(balancer.endpoints()).isEmpty();
         timer.shutdownNow();

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
-/// An answer that takes several requests.
+/// Cancellation of a result that takes several requests.
 class ChainedFutureTest {
     @Test
     void whoeverEndsItSoonerCancelsTheRequestUnderWay() {

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// How a connection is kept up.
+/// Reconnection of an endpoint.
 class EndpointTest {
     @Test
     void aMemberThatIsAwayIsSoughtAgainAndAgain() {
@@ -60,7 +60,7 @@ class EndpointTest {
                 (method, endpoint, code, nanos, attempts) -> {});
     }
 
-    /// Never gets a connection, and as gRPC's own says so only once.
+    /// Never connects and, like gRPC's channel, reports that only once.
     private static final class InVain extends ManagedChannel {
         final AtomicInteger tries = new AtomicInteger();
 

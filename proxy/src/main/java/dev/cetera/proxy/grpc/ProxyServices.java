@@ -84,7 +84,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     private final RangeCache cache = new RangeCache(HeapPlan.CURRENT.bytes(Budget.PROXY_CACHE), System::nanoTime);
     private final WatchCoalescer watches;
 
-    /// Separate from `relays`, so that a snapshot transfer cannot delay a lease renewal.
+    /// Separate from the relay thread, so that a snapshot transfer cannot delay a lease renewal.
     private final ProxyThread leases;
 
     private final ProxyThread relays;

@@ -56,7 +56,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         };
     }
 
-    /// Returns `next`, after arranging that canceling it also cancels `source`.
+    /// Returns the dependent future, after arranging that canceling it also cancels `source`.
     static <T> CompletableFuture<T> cancelling(CompletableFuture<?> source, CompletableFuture<T> next) {
         var _ = next.whenComplete((_, _) -> source.cancel(false));
         return next;

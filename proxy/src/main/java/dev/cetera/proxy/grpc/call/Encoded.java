@@ -85,7 +85,7 @@ public final class Encoded {
         }
     }
 
-    /// Returns a function that applies `change` to an encoded message; see [PiecewiseChange] for its rules.
+    /// Returns a function that applies a transformation to an encoded message; see [PiecewiseChange] for its rules.
     public static <A extends Message> UnaryOperator<Payload> changing(Parser<A> parser, UnaryOperator<A> change) {
         var type = parse(Payload.EMPTY, parser).getDescriptorForType();
         UnaryOperator<Payload> whole =

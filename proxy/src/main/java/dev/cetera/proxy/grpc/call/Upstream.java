@@ -42,7 +42,7 @@ public final class Upstream {
                 failure -> status(failure).asRuntimeException());
     }
 
-    /// Opens a stream as soon as a member is connected. The observer receives `opened` before any message.
+    /// Opens a stream as soon as a member is connected. The observer is notified of the opening before any message.
     ///
     /// @param failed an earlier stream whose member should be avoided, or null
     /// @param executor must run tasks serially, and start none before the current task has returned

@@ -59,7 +59,7 @@ final class HeapBatch implements EventBatch {
         return revisions.length;
     }
 
-    /// Writes the events from revision `from` on, as one response or as fragments of at most `maxBytes` each.
+    /// Writes the events from a revision on, as one response or as fragments of at most `maxBytes` each.
     ///
     /// @param from at most [#lastRevision]
     /// @param watchId the encoded `watch_id` field

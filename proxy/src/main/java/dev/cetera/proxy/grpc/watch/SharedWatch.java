@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// One upstream watch, its recent events, and the watchers that read them. It has its own upstream stream, so that a
 /// progress response applies to exactly this watch. After a connection loss it resumes, on another member if possible.
 ///
-/// Invariant: the buffer holds every matching event in `[from, next)`, and no attached watcher's position is below
-/// `from`. A watcher that falls further behind is detached. Confined to the coalescer's thread.
+/// Invariant: the buffer holds every matching event from its first revision up to, but excluding, its next revision,
+/// and no attached watcher's position is below the first revision. A watcher that falls further behind is detached.
+/// Confined to the coalescer's thread.
 final class SharedWatch {
     /// The history retained for resuming clients even if no attached watcher needs it.
     private static final long HISTORY_BYTES = 64 << 10;
