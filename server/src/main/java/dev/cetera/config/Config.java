@@ -143,7 +143,7 @@ public record Config(
     /// @param maxRequestBytes the maximum size of a proposal as it is written to the Raft log
     public record Limits(long quotaBytes, int maxTxnOps, int maxRequestBytes) {}
 
-    /// What happens to free space in the backend file.
+    /// What happens to free space in the backend file: `--online-defrag`.
     public enum FreeSpace {
         /// The file shrinks gradually while the member serves requests.
         GIVEN_BACK,
@@ -208,7 +208,8 @@ public record Config(
             String token,
             long tokenSeconds) {}
 
-    /// Whether a peer's certificate must name the address that the peer connects from.
+    /// Whether a peer's certificate must name the address that the peer connects from. `ANY` is
+    /// `--peer-skip-client-san-verification`.
     public enum PeerAddress {
         MUST_BE_NAMED,
         ANY
@@ -219,10 +220,10 @@ public record Config(
     /// @param certificate the certificate file
     /// @param key         the private key file
     /// @param authority   the deprecated `--ca-file`: trusted CAs, which also makes client certificates required
-    /// @param trust       the file of trusted CA certificates
-    /// @param revoked     the certificate revocation list file
-    /// @param demand      whether client certificates are required
-    /// @param auto        whether a self-signed certificate is generated if none is set
+    /// @param trust       `--trusted-ca-file`: the trusted CA certificates
+    /// @param revoked     `--client-crl-file` or `--peer-crl-file`: the certificate revocation list
+    /// @param demand      `--client-cert-auth`: whether client certificates are required
+    /// @param auto        `--auto-tls`: whether a self-signed certificate is generated if none is set
     public record Tls(
             String certificate,
             String key,
@@ -245,7 +246,7 @@ public record Config(
         }
     }
 
-    /// Access rules for browsers.
+    /// Access rules for browsers: `--cors` and `--host-whitelist`.
     ///
     /// @param origins the origins allowed by CORS; `*` allows any, and an empty list none
     /// @param hosts   the host names accepted in HTTP requests without TLS; `*` or an empty list accepts any
