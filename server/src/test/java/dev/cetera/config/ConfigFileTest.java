@@ -170,7 +170,7 @@ final class ConfigFileTest {
         assertThat(flags.text("cert-file")).isEqualTo("s.pem");
         assertThat(flags.text("key-file")).isEqualTo("s.key");
         assertThat(flags.text("peer-trusted-ca-file")).isEqualTo("peers.pem");
-        // Behind another key it counts more, as to etcd.
+        // As in etcd, a merged field overrides a key before `<<`.
         assertThat(flags.bool("client-cert-auth")).isTrue();
         assertThat(strange.unknownKeys()).containsExactly("x-key", "x-tls");
         assertThat(read("<<: 1"))

@@ -31,12 +31,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a real member tells of its keys, and how often.
+/// The key metrics and watch progress notifications of a real member.
 final class DiskMemberTest {
     @TempDir
     private Path dir;
 
-    /// Waits until it is done.
+    /// A callback whose completion can be awaited.
     private static final class Waiting<T> implements Callback<T> {
         private final CompletableFuture<T> answered = new CompletableFuture<>();
 

@@ -15,7 +15,7 @@ final class ListenersTest {
     @TempDir
     private Path dir;
 
-    /// Whoever reads a member's key can pass for the member.
+    /// A user who can read a member's private key can impersonate the member.
     @Test
     void aDirectoryOfOwnCertificatesThatOthersMayEnterIsNamed() throws Exception {
         var own = Files.createDirectories(dir.resolve("fixtures/client"));

@@ -20,8 +20,8 @@ public final class RunningMember implements AutoCloseable {
     private final Cetera cetera;
     private final ManagedChannel channel;
 
-    /// @param dir   empty
-    /// @param flags beside those that say where it lives
+    /// @param dir   the data directory
+    /// @param flags in addition to the data directory and the URLs
     public RunningMember(Path dir, String... flags) throws Exception {
         var all = new ArrayList<>(List.of(
                 "--data-dir=" + dir,
@@ -53,7 +53,7 @@ public final class RunningMember implements AutoCloseable {
         return socket;
     }
 
-    /// All that comes back on a connection until the member closes it.
+    /// Sends a request on a new connection, and returns all that arrives until the member closes it.
     public String raw(String request) throws IOException {
         try (var socket = connect()) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Bytes that are no requests, sent to every method that there is. Each is refused; none makes the member log a
-/// trace, or wait.
+/// Sends malformed and oversized messages to every RPC. Each must be rejected with etcd's status code and text,
+/// before the deadline.
 final class UnreadableRequestsTest {
     private static final MethodDescriptor.Marshaller<byte[]> RAW = new MethodDescriptor.Marshaller<>() {
         @Override
@@ -43,7 +43,7 @@ final class UnreadableRequestsTest {
         }
     };
 
-    /// These look at no more of a request than a name, if at all.
+    /// The methods that read at most a name from their request.
     private static final Predicate<MethodDescriptor<?, ?>> READS_LITTLE = method -> method.getFullMethodName()
                     .equals(MaintenanceGrpc.getSnapshotMethod().getFullMethodName())
             || HealthGrpc.SERVICE_NAME.equals(method.getServiceName());

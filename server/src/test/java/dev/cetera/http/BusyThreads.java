@@ -7,7 +7,7 @@ import java.util.concurrent.Executor;
 public final class BusyThreads implements AutoCloseable {
     private final CompletableFuture<Void> over = new CompletableFuture<>();
 
-    /// @param threads each is taken once
+    /// @param threads each gets one blocking task
     public BusyThreads(Iterable<? extends Executor> threads) {
         threads.forEach(thread -> thread.execute(over::join));
     }

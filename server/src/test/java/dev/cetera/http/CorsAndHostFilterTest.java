@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class CorsAndHostFilterTest {
     private static final Web NAMED = new Web(List.of(), List.of("ok.example", "::1"));
 
-    /// What a request with these headers is answered; empty when it is let in.
+    /// Returns the filter's response to a request with these headers, or an empty string if it is passed on.
     private static String send(Web web, String headers) {
         var channel = new EmbeddedChannel(new HttpServerCodec());
         CorsAndHostFilter.guards(web).forEach(channel.pipeline()::addLast);

@@ -40,11 +40,11 @@ final class HttpPipelineTest {
         channel.finishAndReleaseAll();
     }
 
-    /// Stands where the socket is. What is written leaves when the test says so.
+    /// Replaces the socket. A write completes only when the test completes its promise.
     private static final class FullSocket extends ChannelOutboundHandlerAdapter {
         final Queue<ChannelPromise> unsent = new ArrayDeque<>();
 
-        /// As Netty has it: who waits for that is told first, and then the handlers that the connection is closed.
+        /// As in Netty, pending writes fail before the handlers see that the connection is closed.
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
             ctx.channel().closeFuture().addListener(_ -> {
@@ -71,12 +71,12 @@ final class HttpPipelineTest {
         return request(HttpMethod.GET, "/version");
     }
 
-    /// In front of pages for clients.
+    /// Returns the handlers that precede the router on the client port.
     private static List<ChannelHandler> guards() {
         return CorsAndHostFilter.guards(new Web(List.of(), List.of()));
     }
 
-    /// A connection to pages of which all but the version never come.
+    /// Returns a connection whose router responds only to `/version`.
     private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> front) {
         var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         var channel = new EmbeddedChannel(socket);
@@ -108,10 +108,10 @@ final class HttpPipelineTest {
     @Test
     void oneAnswerAtATimeIsMadeForWhoeverReadsNone() {
         assertOneAnswerAtATime(HttpMethod.GET, List.of());
-        assertOneAnswerAtATime(HttpMethod.OPTIONS, guards()); // they answer that themselves
+        assertOneAnswerAtATime(HttpMethod.OPTIONS, guards()); // the CORS filter responds itself
     }
 
-    /// Its client may have gone long ago, and others may have changed since what it asks to change.
+    /// The client may have disconnected long ago, so a queued write request could overwrite newer changes.
     @Test
     void whatWaitsBehindAnAnswerThatNeverLeavesIsNotServed() {
         var served = new AtomicInteger();
@@ -170,7 +170,7 @@ final class HttpPipelineTest {
         }
     }
 
-    /// Many clients ask by the minute, and would find their connection closed again and again.
+    /// Many clients poll once a minute, and would otherwise keep finding their connection closed.
     @Test
     void aConnectionStaysForMoreThanAMinuteBetweenRequests() {
         var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);

@@ -19,7 +19,7 @@ public final class LazyValues implements StreamedRange {
     public final AtomicLong given = new AtomicLong();
     public final CompletableFuture<Void> closed = new CompletableFuture<>();
     public volatile boolean broken;
-    /// Where pieces are handed over.
+    /// Runs the callback that receives each batch.
     public volatile Executor handing = Runnable::run;
 
     public LazyValues(int number, int valueBytes) {

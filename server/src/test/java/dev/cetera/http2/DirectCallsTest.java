@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What a client sees of calls that go past gRPC, frame by frame.
+/// The frames that a client sees of calls that bypass grpc-java.
 final class DirectCallsTest {
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final ByteString KEY = ByteString.copyFromUtf8("a");
@@ -63,7 +63,7 @@ final class DirectCallsTest {
         return String.valueOf(answer.getLast().headers().get("grpc-status"));
     }
 
-    /// gRPC names an encoding in each of its answers.
+    /// Only grpc-java sends `grpc-encoding` in its responses.
     private static boolean isFromGrpc(List<Frame> answer) {
         return answer.getFirst().headers().contains("grpc-encoding");
     }
@@ -150,7 +150,7 @@ final class DirectCallsTest {
         awaitAllEnded();
     }
 
-    /// What is left of a message may look like a whole one.
+    /// The tail of a message may look like a complete one.
     @Test
     void theEndOfAnotherRequestIsNoRequest() throws Exception {
         var inner = FrameClient.data(PutRequest.newBuilder().setKey(KEY).build());
@@ -235,7 +235,7 @@ final class DirectCallsTest {
         assertThat(PutResponse.parseFrom(message(frames)).hasHeader()).isTrue();
     }
 
-    /// More than the connection's window in all.
+    /// The requests together exceed the connection window.
     @Test
     void aClientIsGivenRoomAgainForWhatItHasSent() throws Exception {
         long window = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
@@ -297,7 +297,7 @@ final class DirectCallsTest {
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1\n");
     }
 
-    /// Streams are taken, handed to gRPC, answered, held up and given up in any order.
+    /// Streams are claimed, passed to grpc-java, completed, blocked and reset in any order.
     @Test
     void whateverAClientSendsNothingIsLeftWhenItHasGone() throws Exception {
         var _ = put(1);
@@ -331,7 +331,7 @@ final class DirectCallsTest {
     }
 
     private static void goOn(FrameClient wild, int stream, Random random) throws Exception {
-        var data = FrameClient.data(GET); // which is a put of nothing, too
+        var data = FrameClient.data(GET); // also parses as a put without a value
         switch (random.nextInt(10)) {
             case 0 -> wild.frame(RST_STREAM, stream, (int) Http2Error.CANCEL.code());
             case 1 -> wild.frame(DATA, 0, stream, random.nextBoolean() ? data : new byte[0]);
@@ -341,7 +341,7 @@ final class DirectCallsTest {
         }
     }
 
-    /// Go's clients ping whenever they are sent data, to measure the line.
+    /// Go's clients ping whenever they receive data, to estimate the bandwidth.
     @Test
     void answersMakeUpForPings() throws Exception {
         for (int stream = 1; stream < 40; stream += 2) {

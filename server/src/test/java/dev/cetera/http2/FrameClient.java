@@ -25,7 +25,7 @@ import java.util.List;
 final class FrameClient implements AutoCloseable {
     private static final int PATIENCE_MILLIS = 30_000;
 
-    /// One that has come; `headers` are empty unless it has some.
+    /// A received frame. Only a HEADERS frame has `headers`.
     record Frame(byte type, int flags, int stream, byte[] payload, Http2Headers headers) {
         boolean ends() {
             return type == Http2FrameTypes.RST_STREAM || (stream != 0 && (flags & Http2Flags.END_STREAM) != 0);
@@ -46,7 +46,7 @@ final class FrameClient implements AutoCloseable {
         frame(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
     }
 
-    /// The usual ones of a call.
+    /// Returns the standard request headers of a call.
     static Http2Headers calling(String method) {
         return new DefaultHttp2Headers(false)
                 .method("POST")
@@ -57,7 +57,7 @@ final class FrameClient implements AutoCloseable {
                 .add("te", "trailers");
     }
 
-    /// With gRPC's prefix.
+    /// Returns a message with gRPC's length prefix.
     static byte[] data(MessageLite message) {
         return ByteBuffer.allocate(5 + message.getSerializedSize())
                 .put((byte) 0)
@@ -96,7 +96,7 @@ final class FrameClient implements AutoCloseable {
         frame(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS | flags, stream, ByteBufUtil.getBytes(block));
     }
 
-    /// As most clients make one.
+    /// Queues a unary call as most clients send it: HEADERS, and one final DATA frame.
     void call(int stream, Http2Headers headers, MessageLite request) throws Http2Exception {
         headers(stream, headers, 0);
         frame(Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, data(request));
@@ -114,7 +114,7 @@ final class FrameClient implements AutoCloseable {
         return new Frame((byte) head, flags, stream, payload, headers);
     }
 
-    /// The frames of streams, until so many of them have ended.
+    /// Reads stream frames until the given number of streams have ended.
     List<Frame> untilEnded(int streams) throws IOException, Http2Exception {
         var frames = new ArrayList<Frame>();
         for (int ended = 0; ended < streams; ) {
@@ -127,7 +127,7 @@ final class FrameClient implements AutoCloseable {
         return frames;
     }
 
-    /// The frames of one stream until it has ended; those of others are passed over.
+    /// Reads the frames of one stream until it ends, and skips all others.
     List<Frame> answer(int stream) throws IOException, Http2Exception {
         var frames = new ArrayList<Frame>();
         while (frames.isEmpty() || !frames.getLast().ends()) {
@@ -139,7 +139,7 @@ final class FrameClient implements AutoCloseable {
         return frames;
     }
 
-    /// All frames until a ping is answered: the server has read by then what was sent before.
+    /// Sends a ping and returns the frames before its ACK. The server has then read all earlier frames.
     List<Frame> untilPinged() throws IOException, Http2Exception {
         frame(Http2FrameTypes.PING, 0, 0, new byte[8]);
         var frames = new ArrayList<Frame>();

@@ -69,7 +69,7 @@ final class Http2StreamWriterTest {
         server.close();
     }
 
-    /// A client that takes the message only when it is told to.
+    /// A call that reads its response only when the test requests it.
     private static final class Reluctant<Q, A> extends ClientCall.Listener<A> {
         final CompletableFuture<A> message = new CompletableFuture<>();
         final CompletableFuture<Status> end = new CompletableFuture<>();
@@ -97,7 +97,7 @@ final class Http2StreamWriterTest {
         return new Reluctant<>(server, KVGrpc.getRangeMethod(), ALL);
     }
 
-    /// Those on connections of their own: the one that is full is full for all of its calls.
+    /// Uses a separate connection, because backpressure applies to all calls of a connection.
     private void otherCallsGoOn() {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
         var other =
@@ -109,7 +109,7 @@ final class Http2StreamWriterTest {
         }
     }
 
-    /// Waits for a range that is being answered.
+    /// Returns the number of requests, after any range in progress has finished.
     private static int asked(FakeNode node) {
         synchronized (node) {
             return node.seen.size();
@@ -131,7 +131,7 @@ final class Http2StreamWriterTest {
         otherCallsGoOn();
     }
 
-    /// The node finds that out on a thread of its own.
+    /// The node resolves the auth token on another thread.
     @Test
     void aLongAnswerIsMadeInPiecesAlsoWhenItsCallerHadToBeFoundOut() throws Exception {
         var list = serve(9_000, 1_000, ConnectionTimeouts.DEFAULT);
@@ -167,7 +167,7 @@ final class Http2StreamWriterTest {
         await("a piece is made", LONG, () -> list.given.get() > 0);
         otherCallsGoOn();
         otherCallsGoOn();
-        long window = 1 << 20; // the client library's, which it fills unasked
+        long window = 1 << 20; // the client library buffers this much without a request
         assertThat(list.given.get()).isLessThan(2 * window);
         client.call.request(1);
         assertThat(client.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(50_000);
@@ -257,7 +257,7 @@ final class Http2StreamWriterTest {
         putLargeValue();
         var first = asksForAll();
         await("the first list is asked for", LONG, () -> listsAskedFor() == 1);
-        otherCallsGoOn(); // the node answers one after the other, so the list has been answered
+        otherCallsGoOn(); // the node serves in order, so the range has its response
         var second = asksForAll();
         otherCallsGoOn();
         assertThat(listsAskedFor()).isEqualTo(1);
@@ -268,13 +268,13 @@ final class Http2StreamWriterTest {
         assertThat(listsAskedFor()).isEqualTo(2);
     }
 
-    /// A stream's messages are gRPC's, whatever their size.
+    /// grpc-java buffers the messages of a streaming RPC, whatever their size.
     @Test
     void answersInPartsHoldUpCallsAndAreHeldUp() throws Exception {
         putLargeValue();
         var first = new Reluctant<>(server, KVGrpc.getRangeStreamMethod(), ALL);
         await("the first list is asked for", LONG, () -> listsAskedFor() == 1);
-        otherCallsGoOn(); // the node answers one after the other, so the list has been answered
+        otherCallsGoOn(); // the node serves in order, so the range has its response
         var second = new Reluctant<>(server, KVGrpc.getRangeStreamMethod(), ALL);
         otherCallsGoOn();
         assertThat(listsAskedFor()).isEqualTo(1);
@@ -288,7 +288,7 @@ final class Http2StreamWriterTest {
 
     @Test
     void aLongAnswerDoesNotWaitForWhatItsClientLeavesUnread() throws Exception {
-        putValue(3 << 20); // beyond the client's window, by less than makes calls wait
+        putValue(3 << 20); // above the client's window, but below the backlog's limit
         var unread = asksForAll();
         await("the value is asked for", LONG, () -> listsAskedFor() == 1);
         otherCallsGoOn();
@@ -311,7 +311,7 @@ final class Http2StreamWriterTest {
         server.node.list = new LazyValues(3_000, 1_000);
         var shorter = asksForAll();
         await("the shorter one is asked for", LONG, () -> listsAskedFor() == 3);
-        // Asked where the shorter one arrives: this thread may wake up too late.
+        // Check on the thread that receives the shorter response: this one may wake up too late.
         var longerWasThere = shorter.message.thenApply(_ -> longer.message.isDone());
         longer.call.request(1);
         shorter.call.request(1);
@@ -321,7 +321,7 @@ final class Http2StreamWriterTest {
         assertThat(unread.message).isNotDone();
     }
 
-    /// Puts 400 kB so many times, behind an answer that is not read.
+    /// Sends the given number of 400 kB puts behind an unread response.
     private void onlyTheFirstPutsWait(int number) throws Exception {
         putLargeValue();
         var unread = asksForAll();
@@ -336,13 +336,13 @@ final class Http2StreamWriterTest {
             waiting.add(new Reluctant<>(server, KVGrpc.getPutMethod(), put));
         }
         waiting.forEach(each -> each.call.request(1));
-        // Their data arrive side by side, so it may be any of them.
+        // Their frames interleave, so any of them may be rejected first.
         var ends = waiting.stream().map(each -> each.end).toArray(CompletableFuture<?>[]::new);
         var first = (Status) CompletableFuture.anyOf(ends).get(30, TimeUnit.SECONDS);
         assertThat(first.getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
         unread.call.request(1);
         CompletableFuture.allOf(ends).get(30, TimeUnit.SECONDS);
-        // Those who waited have come as far as the node, which takes no such value.
+        // The queued puts have reached the service, which rejects values of that size.
         assertThat(waiting)
                 .extracting(each -> each.end.join().getDescription())
                 .contains(Refusal.REQUEST_TOO_LARGE.text());
@@ -380,7 +380,7 @@ final class Http2StreamWriterTest {
         await("the list is asked for", LONG, () -> listsAskedFor() == 1);
         otherCallsGoOn();
         long before = server.unsent();
-        int size = 3 << 19; // more than all that wait may have together
+        int size = 3 << 19; // above the limit for all queued calls
         var put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("b"))
                 .setValue(ByteString.copyFrom(new byte[size]))

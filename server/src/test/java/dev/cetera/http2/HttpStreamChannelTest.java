@@ -18,7 +18,7 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 final class HttpStreamChannelTest {
-    /// Stands where the socket is, and nothing ever leaves.
+    /// Replaces the socket, and never completes a write.
     private static final class StuckSocket extends ChannelOutboundHandlerAdapter {
         @Override
         public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
@@ -26,7 +26,7 @@ final class HttpStreamChannelTest {
         }
     }
 
-    /// Its place among all that is held for clients is free from then on.
+    /// The response no longer counts against a budget after the close, so its memory must be freed.
     @Test
     void aPageThatIsCutOffIsLetGoThoughItsClientTakesNoWordOfIt() throws Exception {
         var handler = new Http2ConnectionHandlerBuilder()

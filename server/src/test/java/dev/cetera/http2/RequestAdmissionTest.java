@@ -86,7 +86,7 @@ class RequestAdmissionTest {
         Await.await("the budget is unused", PATIENCE, () -> budget.usedBytes() == 0);
     }
 
-    /// Returns the increments of a stream's window until a ping is answered.
+    /// Returns the increments of a stream's window until a ping is acknowledged.
     private List<Integer> windowUpdates(int stream) throws Exception {
         return client.untilPinged().stream()
                 .filter(frame -> frame.type() == Http2FrameTypes.WINDOW_UPDATE && frame.stream() == stream)

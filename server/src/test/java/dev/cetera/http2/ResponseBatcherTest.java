@@ -24,13 +24,13 @@ class ResponseBatcherTest {
         var _ = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 
-    /// What the event loop has done once it has done all that it was given.
+    /// Returns what was sent, after the event loop has run its queued tasks.
     private List<String> sent() throws Exception {
         loop.submit(() -> {}).sync();
         return List.copyOf(sent);
     }
 
-    /// A thread whose round ends when the test says so, however long that takes.
+    /// A thread whose deferred actions run only when the test runs them.
     private static final class LongRound extends Thread implements BatchScope {
         final Set<Runnable> atItsEnd = new LinkedHashSet<>();
 

@@ -9,7 +9,7 @@ import io.netty.handler.codec.http2.Http2FrameAdapter;
 import org.junit.jupiter.api.Test;
 
 final class StreamResetEncoderTest {
-    /// gRPC closes a connection on which streams are ended by the thousand, and counts each word about one.
+    /// grpc-java counts each failed write as a stream reset, and closes the connection after a few thousand.
     @Test
     void aStreamThatClosesIsNotEndedOnceMoreForWhatWaitedForIt() throws Exception {
         var handler = new Http2ConnectionHandlerBuilder()

@@ -84,7 +84,7 @@ final class ClientPortTest {
         assertThat(Status.fromThrowable(told).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
-    /// What shows that it is gRPC may be read from a connection only when the others have been cut off.
+    /// A connection's HTTP/2 preface may be read only after the other connections have been aborted.
     @Test
     void whoBecomesGrpcWhileThePortClosesIsCutOffToo() {
         var early = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
@@ -145,7 +145,7 @@ final class ClientPortTest {
         return send("GET", path, "");
     }
 
-    /// What comes back on a raw connection until the server closes it.
+    /// Sends bytes on a new connection, and returns all that arrives until the server closes it.
     private String raw(byte[]... pieces) throws IOException {
         try (var socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
@@ -192,7 +192,7 @@ final class ClientPortTest {
         assertThat(server.metrics.server.healthFailures.value()).isEqualTo(3);
     }
 
-    /// Kubernetes ends whoever is not; without a quorum that would be all that are left.
+    /// Kubernetes kills a member that fails its liveness probe; without a quorum, that would be every member.
     @Test
     void aMemberIsAliveWithoutTheOthers() throws Exception {
         server.node.leader = false;
@@ -353,7 +353,7 @@ final class ClientPortTest {
         }
     }
 
-    /// Of two hosts one could be judged, and the other one be meant.
+    /// With two hosts, one could be validated while the other is used.
     @Test
     void aRequestNamesOneHost() throws Exception {
         var ask = "GET /version HTTP/1.1\r\nConnection: close\r\n";
@@ -521,7 +521,7 @@ final class ClientPortTest {
         assertThat(raw(http2(frames.toArray(byte[][]::new)))).contains("\0\0\0\u000b");
     }
 
-    /// In full, as any table of headers allows.
+    /// Writes an HPACK literal without indexing.
     private static void header(ByteArrayOutputStream to, String name, String value) {
         to.write(0);
         to.write(name.length());
@@ -530,7 +530,7 @@ final class ClientPortTest {
         to.writeBytes(ascii(value));
     }
 
-    /// Some clients take a frame for a message.
+    /// Some clients treat each DATA frame as one message.
     @Test
     void eachMessageOfAWatchHasAFrameOfItsOwn(@TempDir Path dir) throws Exception {
         var key = ByteString.copyFromUtf8("a");
@@ -557,7 +557,7 @@ final class ClientPortTest {
         }
     }
 
-    /// What the next frame with data has, and nothing else in it.
+    /// Reads the next DATA frame, which must hold exactly one message.
     private static WatchResponse nextMessage(DataInputStream in) throws IOException {
         while (true) {
             int lengthAndType = in.readInt();

@@ -91,7 +91,7 @@ final class PeerPortTest {
         assertThat(header(response, "x-content-type-options")).isEqualTo("nosniff");
     }
 
-    // ---- the pages ----
+    // Endpoints
 
     @Test
     void membersAreListedWithTheClustersId() throws Exception {
@@ -290,7 +290,7 @@ final class PeerPortTest {
         assertThat(text(failed)).isEqualTo("{\"message\":\"Internal Server Error\"}");
     }
 
-    // ---- before there is a member ----
+    // Before the member has started
 
     @Test
     void aMemberThatIsNotThereYetTellsItsVersionAndNothingElse() throws Exception {
@@ -345,7 +345,7 @@ final class PeerPortTest {
         }
     }
 
-    /// It may have gone.
+    /// A half-close looks the same as a disconnect.
     @Test
     void whoEndsItsSideIsNotKeptForEver() throws Exception {
         try (var hurried = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, SHORT);
@@ -356,9 +356,9 @@ final class PeerPortTest {
         }
     }
 
-    // ---- handlers in front ----
+    // Handlers in front of the router
 
-    /// Answers everything under `/raft` without end, and counts the bytes it is sent.
+    /// Streams an endless response to each request under `/raft`, and counts the body bytes.
     private static final class Endless extends ChannelInboundHandlerAdapter {
         private final AtomicLong received;
         private boolean mine;
@@ -407,7 +407,7 @@ final class PeerPortTest {
                 long soFar = (i + 1) * 10_000L;
                 Await.await("the bytes are taken", Duration.ofSeconds(10), () -> received.get() == soFar);
                 if (i == 50) {
-                    // Others, who say nothing, are cut off meanwhile; so the deadline has passed here too.
+                    // Silent connections time out here, so this one's deadline has passed too.
                     assertThat(fronted.raw()).isEmpty();
                     assertThat(fronted.raw("GET /ver")).isEmpty();
                 }
@@ -431,7 +431,7 @@ final class PeerPortTest {
         }
     }
 
-    // ---- bad input ----
+    // Bad input
 
     private static String get(String path, String... headers) {
         return "GET " + path + " HTTP/1.1\r\nHost: x\r\n"

@@ -27,20 +27,20 @@ public final class PeerServer implements AutoCloseable {
     public final EventLoops transport = EventLoops.best();
     private final MuxListener port;
 
-    /// One that serves.
+    /// Creates a listener that serves at once.
     public PeerServer() throws BindFailure {
         this(MuxListener.StartupPolicy.REFUSE, List::of, ConnectionTimeouts.DEFAULT);
         serve();
     }
 
-    /// One that is bound only, until [#serve].
+    /// Creates a listener that is only bound until [#serve].
     public PeerServer(
             MuxListener.StartupPolicy startupPolicy, Supplier<List<ChannelHandler>> front, ConnectionTimeouts times)
             throws BindFailure {
         this(startupPolicy, front, times, ListenerSecurity.NONE);
     }
 
-    /// One that is bound only, and guarded.
+    /// Creates a listener with TLS settings that is only bound until [#serve].
     public PeerServer(
             MuxListener.StartupPolicy startupPolicy,
             Supplier<List<ChannelHandler>> front,
@@ -78,7 +78,7 @@ public final class PeerServer implements AutoCloseable {
         return socket;
     }
 
-    /// What comes back on a raw connection until the server closes it.
+    /// Sends text on a new connection, and returns all that arrives until the server closes it.
     public String raw(String... pieces) throws IOException {
         try (var socket = connect()) {
             for (var piece : pieces) {

@@ -81,12 +81,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The client port by TLS, with real sockets and strangers of every kind.
+/// The client port with TLS, on real sockets, with valid, untrusted and stalled clients.
 @Timeout(60)
 class SecurePortTest {
     private static final ConnectionTimeouts SHORT = new ConnectionTimeouts(400, 400, 400);
 
-    /// For clients that shake hands before they fall silent.
+    /// For clients that stall after the TLS handshake.
     private static final ConnectionTimeouts SHORT_THEN = new ConnectionTimeouts(4000, 400, 400);
 
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -197,7 +197,7 @@ class SecurePortTest {
                 BodyHandlers.ofString());
     }
 
-    // ---- those who may come in ----
+    // Accepted clients
 
     @Test
     void callsAndPagesShareThePort() throws Exception {
@@ -238,7 +238,7 @@ class SecurePortTest {
         }
     }
 
-    /// A client that hasn't come to the answer's end would take a reset for the answer.
+    /// A client that has not read the whole response yet would treat a reset as a failure.
     @Test
     void aPageThatIsReadInFullIsNotFollowedByAReset() throws Exception {
         var server = server();
@@ -259,7 +259,7 @@ class SecurePortTest {
         }
     }
 
-    /// They may be those of other clients, behind a proxy.
+    /// Behind a proxy, the other streams may belong to other clients.
     @Test
     void aHeaderThatIsRefusedEndsNoOtherCallOfTheConnection() throws Exception {
         var refused = Map.of("x-bin", "!!!", "te", "gzip", "connection", "close", "X", "upper case", ":foo", "x");
@@ -302,7 +302,7 @@ class SecurePortTest {
         }
     }
 
-    /// As with etcd, whose gRPC has nothing to do with connections by TLS.
+    /// As in etcd, where Go's HTTP server and not gRPC handles the pings of TLS connections.
     @Test
     void onlyInTheClearAnIdleClientMayPingTooOften() throws Exception {
         var server = server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.SERVED);
@@ -322,7 +322,7 @@ class SecurePortTest {
         }
     }
 
-    /// Behind a call of a method that there isn't.
+    /// Calls an unknown method, and then pings three times.
     private static DataInputStream pingedThreeTimes(Socket socket) throws IOException {
         socket.setSoTimeout(20_000);
         var in = new DataInputStream(socket.getInputStream());
@@ -381,7 +381,7 @@ class SecurePortTest {
                 .array();
     }
 
-    /// All that come, the one looked for at the end.
+    /// Reads frames up to and including the first that matches.
     private static List<Frame> framesUntil(DataInputStream in, Predicate<Frame> last) throws IOException {
         var frames = new ArrayList<Frame>();
         do {
@@ -446,7 +446,7 @@ class SecurePortTest {
         }
     }
 
-    // ---- those who may not ----
+    // Rejected clients
 
     @Test
     void whoSpeaksInTheClearIsRejected() throws Exception {
@@ -491,7 +491,7 @@ class SecurePortTest {
                                 + "\\[\"a.example\"]\\)"));
     }
 
-    // ---- those who never say what they want ----
+    // Stalled clients
 
     @Test
     void thousandsOfSilentConnectionsEndAndOthersGoOnMeanwhile() throws Exception {
@@ -526,7 +526,7 @@ class SecurePortTest {
         await("a line", SOON, () -> log.lines.stream().anyMatch(line -> line.contains("i/o timeout")));
     }
 
-    /// Others wait behind it.
+    /// The task would delay other handshakes.
     @Test
     void nothingIsComputedForAHandshakeThatWasCutOffMeanwhile() throws Exception {
         var waiting = new ArrayDeque<Runnable>();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Ports at the files of Unix sockets.
+/// Listeners on Unix sockets.
 class SocketFileTest {
     @TempDir
     Path directory;

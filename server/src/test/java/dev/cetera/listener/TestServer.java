@@ -45,18 +45,18 @@ public final class TestServer implements AutoCloseable {
         this(times, listenerSecurity, List::of, List.of(), LIMITS, ListenOptions.DEFAULT);
     }
 
-    /// @param front makes the handlers before the pages
+    /// @param front creates the handlers in front of the router
     public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity, Supplier<List<ChannelHandler>> front)
             throws BindFailure {
         this(times, listenerSecurity, front, List.of(), LIMITS, ListenOptions.DEFAULT);
     }
 
-    /// Serves others beside those that the node is behind.
+    /// Serves further gRPC services in addition to the node's.
     public TestServer(ConnectionTimeouts times, List<ServerServiceDefinition> others) throws BindFailure {
         this(times, ListenerSecurity.NONE, List::of, others, LIMITS, ListenOptions.DEFAULT);
     }
 
-    /// Takes requests of another size than most tests need.
+    /// Uses other request limits than [#LIMITS].
     public TestServer(RpcLimits limits) throws BindFailure {
         this(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, List::of, List.of(), limits, ListenOptions.DEFAULT);
     }
@@ -106,12 +106,12 @@ public final class TestServer implements AutoCloseable {
         return eventLoops.clientMemory();
     }
 
-    /// As if clients of other ports had left so many bytes of answers unread.
+    /// Simulates response bytes that the clients of other ports have not read.
     public void leaveUnsentElsewhere(long bytes) {
         eventLoops.unsent().addAndGet(bytes);
     }
 
-    /// What is in memory for clients that don't read, as far as it is counted for all of them together.
+    /// Returns the unsent response bytes that count toward the limit for all connections.
     public long unsent() {
         return eventLoops.unsent().get();
     }

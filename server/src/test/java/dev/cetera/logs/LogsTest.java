@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class LogsTest {
-    /// Later tests log again.
+    /// Restores the handlers for later tests.
     @AfterEach
     void giveBackTheLog() throws IOException {
         LogManager.getLogManager().readConfiguration();

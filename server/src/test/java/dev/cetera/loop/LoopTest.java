@@ -54,7 +54,7 @@ class LoopTest {
                 for (int n = 0; n < each; n++) {
                     loop.offer(n);
                     if (n % 50 == 0) {
-                        LockSupport.parkNanos(1_000); // so that it comes to rest now and then
+                        LockSupport.parkNanos(1_000); // so that the loop parks now and then
                     }
                 }
             }));
@@ -131,7 +131,7 @@ class LoopTest {
         });
         busy.offer("go");
         while (!woken.isDone()) {
-            busy.endLateRound(); // as the clock does
+            busy.endLateRound(); // as the scheduler does
             LockSupport.parkNanos(1_000_000);
         }
         assertThat(woken).isCompletedWithValue("this");

@@ -35,10 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The gateway over web sockets, asked by the JDK's client. The tests share the member.
+/// The gateway over WebSockets, with the JDK's client. The tests share the member.
 @Timeout(60)
 final class GatewaySocketTest {
-    /// That the socket is there, by a server without anything else to say.
+    /// The length of a handshake response without optional headers.
     private static final int ANSWER_BYTES = 129;
 
     private static RunningMember member;
@@ -56,7 +56,7 @@ final class GatewaySocketTest {
         member.close();
     }
 
-    /// What comes over one socket: its messages, and at last how it was closed.
+    /// Records the messages of one socket, and then its close code.
     private static final class Heard implements WebSocket.Listener {
         private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
         private final StringBuilder message = new StringBuilder();
@@ -127,7 +127,7 @@ final class GatewaySocketTest {
             assertThat(heard.next())
                     .contains("\"value\":\"" + base64("1") + "\"")
                     .endsWith("}}");
-            // A message in two frames, of bytes this time.
+            // One message in two binary frames.
             socket.sendBinary(ByteBuffer.wrap("{\"create_request\":{\"key\":".getBytes(StandardCharsets.UTF_8)), false)
                     .join();
             socket.sendBinary(ByteBuffer.wrap("\"eA==\",\"watch_id\":\"7\"}}".getBytes(StandardCharsets.UTF_8)), true)
@@ -197,7 +197,7 @@ final class GatewaySocketTest {
                     .containsIgnoringCase("sec-websocket-accept: ICX+Yqv66kxgM0FcWaLWlFLwTAI=\r\n")
                     .endsWith("\r\n\r\n");
             socket.getOutputStream().write(frame);
-            // A frame that closes, and its code, 1009.
+            // A close frame with code 1009.
             var closed = socket.getInputStream().readAllBytes();
             assertThat(closed).startsWith(0x88).contains(3, atIndex(2)).contains(0xf1, atIndex(3));
         }
@@ -227,7 +227,7 @@ final class GatewaySocketTest {
                 .startsWith("HTTP/1.1 404 ");
     }
 
-    /// Pages can set no header but this one.
+    /// The subprotocol is the only WebSocket header that a web page can set.
     @Test
     void theProtocolIsTheToken(@TempDir Path dir) throws Exception {
         try (var guarded = new RunningMember(dir)) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The gateway of a real member, byte by byte. What it answers here, etcd 3.3.27 answered to the same. The
+/// The gateway of a real member, byte by byte. The expected responses are those of etcd 3.3.27. The
 /// tests share the member; each has keys of its own.
 final class GatewayTest {
     private static RunningMember member;
@@ -157,7 +157,7 @@ final class GatewayTest {
         assertThat(answer).startsWith("HTTP/1.1 200 OK\n").endsWith("\n0\n\n");
     }
 
-    /// Patroni does not authenticate again for it, and without its lease it gives up leading.
+    /// Patroni does not reauthenticate for a renewal, and steps down when it loses its lease.
     @Test
     void aLeaseIsRenewedWithATokenThatIsNotKnown(@TempDir Path dir) throws Exception {
         try (var guarded = new RunningMember(dir)) {
@@ -206,7 +206,7 @@ final class GatewayTest {
         return "nothing";
     }
 
-    /// Some clients take a chunk for a message.
+    /// Some clients treat each HTTP chunk as one message.
     @Test
     void aLongEventIsOneChunk() throws IOException {
         var key = base64("chunk");
@@ -224,7 +224,7 @@ final class GatewayTest {
         }
     }
 
-    /// The next one, with the end of the line behind it.
+    /// Reads the next HTTP chunk, including its trailing CRLF.
     private static String chunk(BufferedReader in) throws IOException {
         int length = Integer.parseInt(Objects.requireNonNull(in.readLine()), 16) + 2;
         var chunk = new StringBuilder();
@@ -279,7 +279,7 @@ final class GatewayTest {
         assertThat(answer).hasSizeGreaterThan(400_000);
     }
 
-    /// The second piece finds room while the first is on its way out, and the last one fills the connection.
+    /// The connection becomes writable again while the first chunk is written, and the last chunk fills its buffer.
     @Test
     void anAnswerThatFillsTheConnectionIsWhole() throws Exception {
         var lengths = List.of(60_000, 36_000, 20_000);
@@ -352,7 +352,7 @@ final class GatewayTest {
         }
     }
 
-    // ---- browsers ----
+    // Browsers
 
     @Test
     void cve20181098PagesOfOtherSitesDontCall() throws IOException {

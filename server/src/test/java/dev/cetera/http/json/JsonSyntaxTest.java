@@ -12,7 +12,7 @@ import java.io.StringReader;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// The syntax, against another reader of JSON.
+/// Compares the syntax check with Gson's strict parser.
 final class JsonSyntaxTest {
     private static final String SOUND =
             "{\"a\":[1,-2.5e+3,0,true,false,null,\"x\\n\\u00e9\\\\\"],\"b\":{\"c\":{},\"d\":[]},\"e\":[[{\"f\":\"\"}]]}";

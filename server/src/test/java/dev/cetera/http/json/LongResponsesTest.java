@@ -27,12 +27,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// Answers that are too long to be there as a whole for everybody who might ask.
+/// Responses that are too large to buffer for every client, and are therefore streamed.
 final class LongResponsesTest {
     private static final String ALL = "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
     private static final Pattern KEY = Pattern.compile("\"key\":");
 
-    /// The gateway in front of a node that answers as it is told.
+    /// The gateway in front of a fake node.
     private static final class Served implements AutoCloseable {
         final TestServer server;
         final MemoryBudget chunks;
@@ -57,7 +57,7 @@ final class LongResponsesTest {
             return client.send(request, BodyHandlers.ofString()).body();
         }
 
-        /// Asks for everything and reads nothing.
+        /// Sends a range over all keys, and does not read the response.
         Socket asks() throws IOException {
             var socket = new Socket(
                     InetAddress.getLoopbackAddress(), server.address().getPort());

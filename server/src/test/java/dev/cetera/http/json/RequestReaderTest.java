@@ -41,7 +41,7 @@ final class RequestReaderTest {
         return why == null ? "none" : String.valueOf(why.getMessage());
     }
 
-    /// Texts and complaints as etcd 3.3.27 has them.
+    /// Requests, and the errors that etcd 3.3.27 returns for them.
     @ParameterizedTest
     @CsvSource(delimiter = '~', quoteCharacter = '\0', textBlock = """
             {~unexpected EOF

@@ -28,11 +28,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
-/// What becomes of the gateway's clients when their port takes no more calls.
+/// The gateway's connections while the client port drains.
 final class StoppingPortTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
-    /// Keeps the node from answering anybody until then.
+    /// Blocks the node's thread until the future completes.
     private record Hold(CompletableFuture<Boolean> end) implements Callback<Long> {
         @Override
         public void done(Long revision) {
@@ -52,7 +52,7 @@ final class StoppingPortTest {
         return socket;
     }
 
-    /// Until the server closes the connection.
+    /// Reads until the server closes the connection.
     private static String read(Socket socket) throws IOException {
         return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
@@ -70,7 +70,7 @@ final class StoppingPortTest {
                     var waiting = ask(server, "POST /v3beta/kv/put", "{\"key\":\"YQ==\"}")) {
                 assertAnswered(idle);
                 await("the put is under way", SOON, () -> !server.node.seen.isEmpty());
-                // It is asked how many calls will end only when all connections have been told.
+                // The listener polls the calls in flight only after it has notified all connections.
                 var allTold = new CountDownLatch(1);
                 var draining = Thread.ofPlatform()
                         .start(() -> drain(server, () -> {
@@ -97,7 +97,7 @@ final class StoppingPortTest {
         }
     }
 
-    /// Answers with more than sockets hold.
+    /// Responds with more than the socket buffers hold.
     private static final class LargePage extends ChannelInboundHandlerAdapter {
         static final int BYTES = 20 << 20;
 

@@ -28,13 +28,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// What a watch holds of the member while its client doesn't read. Everything runs on the test's thread.
+/// The memory that a watch holds while its client does not read. Everything runs on the test's thread.
 final class UnreadStreamTest {
     private static final int LONG_BYTES = 300_000;
     private static final int MESSAGES = 3;
     private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
 
-    /// Has so many messages for whoever watches.
+    /// Sends a fixed number of messages on each watch stream.
     private static final class Watching extends HandlerRegistry {
         private final WatchResponse message;
         boolean ended;
@@ -81,7 +81,7 @@ final class UnreadStreamTest {
         channel.writeInbound(new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3beta/watch", body));
     }
 
-    /// Whether the connection takes more than it has.
+    /// Sets whether the connection is writable.
     private static void takesMore(EmbeddedChannel channel, boolean more) {
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, more);
         channel.runPendingTasks();
@@ -149,7 +149,7 @@ final class UnreadStreamTest {
         channel.finishAndReleaseAll();
     }
 
-    /// As a web socket's client sends it, with a mask that changes nothing.
+    /// Returns a WebSocket client's ping frame, with a mask of zero.
     private static ByteBuf ping(int payload) {
         return Unpooled.wrappedBuffer(new byte[] {(byte) 0x89, (byte) 0x81, 0, 0, 0, 0, (byte) payload});
     }

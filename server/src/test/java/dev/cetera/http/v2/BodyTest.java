@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 final class BodyTest {
-    /// Encodes each piece by itself, as a connection does.
+    /// Encodes each chunk separately, as a connection does.
     private static String drain(Body body, int chars) {
         var all = new StringBuilder();
         while (!body.isEmpty()) {
