@@ -11,6 +11,9 @@ import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.stats.Figures;
+import dev.cetera.lab.stats.Figures.Better;
+import dev.cetera.lab.stats.Figures.Figure;
 import dev.cetera.testkit.Await;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -23,13 +26,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.ObjDoubleConsumer;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -142,12 +145,14 @@ public final class Pauses implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var lines = new ArrayList<Line>();
+        var figures =
+                new Figures(serverOptions.programs().stream().map(Program::name).toList());
         for (Program program : serverOptions.programs()) {
-            serverOptions.fresh(follower ? 3 : 1, cluster -> lines.addAll(measure(program, cluster)));
+            serverOptions.fresh(
+                    follower ? 3 : 1, cluster -> measure(program, cluster).forEach(line -> add(figures, line)));
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
-        out.print(table(lines));
+        out.print(figures.table());
         out.flush();
         return 0;
     }
@@ -352,42 +357,20 @@ public final class Pauses implements Callable<Integer> {
                 .build());
     }
 
-    private static String table(List<Line> lines) {
-        var out = new StringBuilder();
-        row(
-                out, "", "", "took", "put p50", "p99", "p99.9", "max", "get p50", "p99", "p99.9", "max", "peak MB",
-                "file MB");
-        row(out, "busy with", "server", "s", "ms", "ms", "ms", "ms", "ms", "ms", "ms", "ms", "", "at end");
-        for (String work : lines.stream().map(Line::work).distinct().toList()) {
-            for (Line line : lines) {
-                if (line.work().equals(work)) {
-                    row(
-                            out,
-                            line.work(),
-                            line.server(),
-                            String.format(Locale.ROOT, "%.1f", line.seconds()),
-                            millis(line.puts().getValueAtPercentile(50)),
-                            millis(line.puts().getValueAtPercentile(99)),
-                            millis(line.puts().getValueAtPercentile(99.9)),
-                            millis(line.puts().getMaxValue()),
-                            millis(line.gets().getValueAtPercentile(50)),
-                            millis(line.gets().getValueAtPercentile(99)),
-                            millis(line.gets().getValueAtPercentile(99.9)),
-                            millis(line.gets().getMaxValue()),
-                            String.format(Locale.ROOT, "%.0f", line.peakBytes() / 1e6),
-                            String.format(Locale.ROOT, "%.0f", line.fileBytes() / 1e6));
-                }
-            }
-        }
-        return out.toString();
+    private static void add(Figures figures, Line line) {
+        ObjDoubleConsumer<String> cost =
+                (name, value) -> figures.add(new Figure(line.work() + ": " + name, Better.LOWER), line.server(), value);
+        cost.accept("duration, s", line.seconds());
+        addLatencies("put", line.puts(), cost);
+        addLatencies("get", line.gets(), cost);
+        cost.accept("peak resident memory, MB", line.peakBytes() / 1e6);
+        cost.accept("file at the end, MB", line.fileBytes() / 1e6);
     }
 
-    private static String millis(long nanos) {
-        return String.format(Locale.ROOT, "%.2f", nanos / 1e6);
-    }
-
-    private static void row(StringBuilder out, Object... cells) {
-        out.append(String.format(Locale.ROOT, "%-20s %-10s %7s %8s %8s %8s %8s %8s %8s %8s %8s %8s %8s%n", cells)
-                .replaceAll(" +(\\R)", "$1"));
+    private static void addLatencies(String request, Histogram nanos, ObjDoubleConsumer<String> cost) {
+        cost.accept(request + " p50, ms", nanos.getValueAtPercentile(50) / 1e6);
+        cost.accept(request + " p99, ms", nanos.getValueAtPercentile(99) / 1e6);
+        cost.accept(request + " p99.9, ms", nanos.getValueAtPercentile(99.9) / 1e6);
+        cost.accept("longest " + request + ", ms", nanos.getMaxValue() / 1e6);
     }
 }

@@ -3,7 +3,10 @@ package dev.cetera.lab.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,10 +43,9 @@ class PausesInteropTest {
                 "--sockets=20",
                 "--slow=10");
         assertThat(told.code()).isZero();
-        List<String> rows = told.out().lines().skip(2).toList();
-        assertThat(rows.stream().map(row -> row.substring(0, 20).strip())).containsExactlyElementsOf(WORKS);
-        assertThat(rows).allSatisfy(row -> {
-            var cells = Commands.numbers(row.substring(31));
+        var figures = figuresByWork(told.out());
+        assertThat(figures.keySet()).containsExactlyElementsOf(WORKS);
+        assertThat(figures.values()).allSatisfy(cells -> {
             assertThat(cells).hasSize(11);
             assertRisesWithinAMinute(cells.subList(1, 5));
             assertRisesWithinAMinute(cells.subList(5, 9));
@@ -63,8 +65,15 @@ class PausesInteropTest {
                 "--warm-up=0",
                 "--follower");
         assertThat(told.code()).isZero();
-        assertThat(told.out().lines().skip(2).map(row -> row.substring(0, 20).strip()))
-                .containsExactly("nothing", "follower catches up");
+        assertThat(figuresByWork(told.out()).keySet()).containsExactly("nothing", "follower catches up");
+    }
+
+    private static Map<String, List<Double>> figuresByWork(String table) {
+        var byWork = new LinkedHashMap<String, List<Double>>();
+        Commands.figures(table)
+                .forEach((name, row) -> byWork.computeIfAbsent(name.split(":", -1)[0], _ -> new ArrayList<>())
+                        .addAll(row));
+        return byWork;
     }
 
     /// Percentiles of what probes met, in milliseconds, and the longest: there were some.
