@@ -1,11 +1,10 @@
 package dev.cetera.lab.campaign;
 
+import dev.cetera.lab.cluster.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /// Runs rounds in sequence until the time limit is reached or a guarantee is violated. Each [Round] uses a new cluster
 /// and the previous round's seed plus one.
@@ -56,7 +55,7 @@ public final class Campaign {
             }
             campaignStats = campaignStats.plus(roundStats);
             if (settings.leavings() == Settings.FileRetention.DELETED) {
-                deleteTree(directory);
+                Directories.delete(directory);
             }
         }
         return Report.of(campaignStats);
@@ -66,13 +65,5 @@ public final class Campaign {
         long seconds = (System.nanoTime() - beginNanos) / 1_000_000_000;
         return String.format(
                 "%3d:%02d  %d rounds done  %s", seconds / 60, seconds % 60, campaignStats.rounds(), roundStatus);
-    }
-
-    private static void deleteTree(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
     }
 }

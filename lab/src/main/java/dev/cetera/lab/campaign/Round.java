@@ -11,6 +11,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.proxy.Network;
 import dev.cetera.lab.workload.DurationRange;
+import dev.cetera.lab.workload.LiveScheduler;
 import dev.cetera.lab.workload.Profile;
 import dev.cetera.lab.workload.Workload;
 import dev.cetera.testkit.Await;

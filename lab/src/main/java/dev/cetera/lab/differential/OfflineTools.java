@@ -1,6 +1,7 @@
 package dev.cetera.lab.differential;
 
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package dev.cetera.lab.differential;
 
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.ctl.backup.store.ObjectStore;
 import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Ports;
@@ -22,7 +23,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -116,11 +116,7 @@ public final class BackupLag implements Callable<Integer> {
             time(out, root, decrypt, "verify", "--from=" + backup);
             time(out, root, decrypt, "restore", "--from=" + backup, "--to-revision=" + revision);
         }
-        try (var files = Files.walk(root)) {
-            for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        Directories.delete(root);
         return 0;
     }
 

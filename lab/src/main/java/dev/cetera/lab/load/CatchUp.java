@@ -1,5 +1,6 @@
 package dev.cetera.lab.load;
 
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.CatchUpOptions.Phase;
 import dev.cetera.lab.stats.Figures;
@@ -76,7 +77,7 @@ public final class CatchUp implements Callable<Integer> {
                 }
             }
         } finally {
-            ServerOptions.deleteTree(temporary);
+            Directories.delete(temporary);
             commandLine.getOut().print(figures.table());
             commandLine.getOut().flush();
         }

@@ -2,16 +2,15 @@ package dev.cetera.lab.load;
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -91,7 +90,7 @@ public final class ServerOptions {
         try (Cluster cluster = Cluster.of(root, members, QUOTA_FLAG)) {
             use.of(cluster);
         } finally {
-            deleteTree(root);
+            Directories.delete(root);
         }
     }
 
@@ -101,15 +100,7 @@ public final class ServerOptions {
         try (Cluster cluster = Cluster.encrypted(ClusterTls.generateRsa(root), root, members, QUOTA_FLAG)) {
             use.of(cluster);
         } finally {
-            deleteTree(root);
-        }
-    }
-
-    static void deleteTree(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
+            Directories.delete(root);
         }
     }
 }

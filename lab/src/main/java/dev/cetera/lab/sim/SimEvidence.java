@@ -2,6 +2,7 @@ package dev.cetera.lab.sim;
 
 import dev.cetera.lab.check.Transcript;
 import dev.cetera.lab.check.Violation;
+import dev.cetera.lab.cluster.Directories;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -9,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
 
 /// Saves the evidence of a failure: the violation, the replay command, the trace, the history, the smallest failing
 /// history and all disks.
@@ -28,7 +28,7 @@ final class SimEvidence {
     /// @return the evidence directory, below `parent`
     static Path write(SimulationFailure failure, Path parent) throws IOException {
         var directory = parent.resolve("seed-" + failure.seed() + "-members-" + failure.members());
-        delete(directory);
+        Directories.delete(directory);
         Files.createDirectories(directory);
         var artifacts = failure.remains();
         var complaint = new StringWriter();
@@ -49,16 +49,6 @@ final class SimEvidence {
             }
         }
         return directory;
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (var all = Files.walk(directory)) {
-                for (var path : all.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(path);
-                }
-            }
-        }
     }
 
     /// Reruns the seed to save its full trace, and appends to the violation file whether the failure was

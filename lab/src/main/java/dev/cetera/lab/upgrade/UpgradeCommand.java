@@ -1,6 +1,7 @@
 package dev.cetera.lab.upgrade;
 
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.upgrade.RollingUpgrade.Leading;
 import dev.cetera.lab.upgrade.RollingUpgrade.Step;
@@ -9,7 +10,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -100,11 +100,7 @@ public final class UpgradeCommand implements Callable<Integer> {
         }
         boolean withinLimit = longest.toMillis() <= limitMillis;
         if (withinLimit) {
-            try (var files = Files.walk(root)) {
-                for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
+            Directories.delete(root);
         } else {
             out.println("    logs: " + root);
         }

@@ -52,7 +52,7 @@ class WorkloadInteropTest {
     private History run(Program program, long seed, Profile profile) throws Exception {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(program);
-        try (var stage = new ExecutorScheduler()) {
+        try (var stage = new LiveScheduler()) {
             URI endpoint = URI.create(member.endpoint());
             ManagedChannel channel = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
                     .usePlaintext()
@@ -64,12 +64,12 @@ class WorkloadInteropTest {
                 stage.in(0, workload::begin);
                 stage.in(LENGTH.toNanos(), workload::end);
                 Await.await(
-                        "everything is answered", LENGTH.plus(Cluster.PATIENCE), () -> stage.ask(workload::isSettled));
+                        "everything is answered", LENGTH.plus(Cluster.PATIENCE), () -> stage.call(workload::isSettled));
                 stage.in(0, workload::readAll);
-                Await.await("everything is read", Cluster.PATIENCE, () -> stage.ask(workload::isSettled));
+                Await.await("everything is read", Cluster.PATIENCE, () -> stage.call(workload::isSettled));
                 // What nobody can know without bookmarks is not asked for.
                 boolean settled = profile.progress() == Profile.Progress.BOOKMARK;
-                return stage.ask(() -> workload.history(settled, 1));
+                return stage.call(() -> workload.history(settled, 1));
             } finally {
                 channel.shutdownNow();
             }

@@ -1,6 +1,5 @@
-package dev.cetera.lab.campaign;
+package dev.cetera.lab.workload;
 
-import dev.cetera.lab.workload.Scheduler;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -14,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 /// [#executor].
 ///
 /// Thread-safe.
-final class LiveScheduler implements Scheduler, AutoCloseable {
+public final class LiveScheduler implements Scheduler, AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("workload").daemon(true).factory());
 
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
     /// Returns an executor that runs tasks on the scheduler's thread.
-    Executor executor() {
+    public Executor executor() {
         return what -> thread.execute(() -> run(what));
     }
 
@@ -46,7 +45,7 @@ final class LiveScheduler implements Scheduler, AutoCloseable {
     /// Runs a task on the scheduler's thread and returns its result.
     ///
     /// @throws IllegalStateException if this task or an earlier one failed
-    <T> T call(Callable<T> what) throws InterruptedException {
+    public <T> T call(Callable<T> what) throws InterruptedException {
         try {
             T result = thread.submit(what).get();
             var failed = failure.get();

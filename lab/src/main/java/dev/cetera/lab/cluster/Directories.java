@@ -1,15 +1,16 @@
-package dev.cetera.lab.differential;
+package dev.cetera.lab.cluster;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 
-final class Directories {
+/// Deletes the directories of clusters and of evidence. Stateless.
+public final class Directories {
     private Directories() {}
 
     /// Deletes a directory with its contents, if it exists.
-    static void delete(Path directory) throws IOException {
+    public static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return;
         }
