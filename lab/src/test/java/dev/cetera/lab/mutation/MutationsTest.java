@@ -59,6 +59,7 @@ class MutationsTest {
     }
 
     @Test
+    @Tag("long")
     void nothingIsNoticedWhereNothingIsBroken() throws InterruptedException {
         assertThat(Trial.unchanged(1, 20).complaint()).isNull();
         assertThat(Trial.unchanged(3, 3).complaint()).isNull();
@@ -99,6 +100,7 @@ class MutationsTest {
     }
 
     @Test
+    @Tag("long")
     void aBrokenProductGoesAwayWithWhoMadeIt() {
         var broken = new WeakReference<>(Mutant.of(List.of()));
         var product = broken.get();

@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Order(7)
@@ -78,21 +79,25 @@ class ClusterSimulationTest {
     }
 
     @Test
+    @Tag("long")
     void aVoteThatIsSentBeforeItIsPersistedIsNoticed() {
         assertNoticed(InjectedBug.VOTE_NOT_PERSISTED, 100, " voted ");
     }
 
     @Test
+    @Tag("long")
     void anAppendThatIsAcknowledgedBeforeItIsSyncedIsNoticed() {
         assertNoticed(InjectedBug.ENTRIES_NOT_PERSISTED, 40, "has told its leader|leads term .* without|committed");
     }
 
     @Test
+    @Tag("long")
     void aReadWithoutAQuorumIsNoticed() {
         assertNoticed(InjectedBug.READ_WITHOUT_QUORUM, 80, "was applied before the read began|StrictSerializability");
     }
 
     @Test
+    @Tag("long")
     void aChangeOfTheMembersThatIsAppliedEarlyIsNoticed() {
         assertNoticed(InjectedBug.CONFIGURATION_EARLY, 60, "committed.*CONF_CHANGE");
     }
