@@ -61,10 +61,16 @@ public record Program(String name, List<String> command, Map<String, String> env
     /// As [#underLoad], for a member that serves few requests and lives for seconds. It starts with less CPU time:
     /// it uses the serial collector and a later C1, and neither C2, the cached profiles nor cache verification.
     public static Program underTest() {
+        trainAotOnce();
+        return underTestWithoutTraining();
+    }
+
+    /// As [#underTest()], but uses the AOT caches only if they exist. Training takes longer than a few starts save.
+    public static Program underTestWithoutTraining() {
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
         String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
                 + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
-        return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + userOptions));
+        return built().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
     /// As [#named], for a test: `cetera` is [#underTest()], which never starts a build.
@@ -74,10 +80,14 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
     /// [named][#named] by the system property `cetera.server`. The first call after a build creates the AOT caches,
-    /// which takes a few seconds.
+    /// which can take a minute.
     public static Program underLoad() {
-        Program program = named(System.getProperty("cetera.server", "cetera"));
         trainAotOnce();
+        return built();
+    }
+
+    private static Program built() {
+        Program program = named(System.getProperty("cetera.server", "cetera"));
         // A nested build would overwrite the jars that this process is running from.
         return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never")).withoutWarmUp();
     }

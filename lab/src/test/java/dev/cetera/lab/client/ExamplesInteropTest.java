@@ -244,7 +244,8 @@ class ExamplesInteropTest {
                 .redirectOutput(log.toFile());
         builder.environment().keySet().removeIf(name -> name.matches("MAVEN_(PROJECT)?BASEDIR|CETERA_(JAVA_)?HOME"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().merge("MAVEN_OPTS", "-XX:TieredStopAtLevel=1", (given, own) -> given + " " + own);
+        builder.environment()
+                .merge("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseParallelGC", (given, own) -> given + " " + own);
         builder.environment().putAll(environment);
         var process = builder.start();
         try {

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
@@ -17,15 +18,16 @@ import dev.cetera.testkit.Evidence;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Each situation that `--autopilot` handles, with real processes under constant writes.
 @Tag("interop")
+@Order(8)
 class AutopilotInteropTest {
     private static final Program OURS = Program.underTest().withFlags("--autopilot");
     private static final String LATEST = "--initial-cluster-release=latest";
@@ -69,7 +71,8 @@ class AutopilotInteropTest {
             var status = ctl(survivor).run("cluster status");
             return status.code() == 1 && status.out().contains("--force-new-cluster");
         });
-        assertThat(ctl(survivor).doctor("").messages("autopilot"))
+        // Without a quorum, several of the doctor's requests wait for the whole timeout.
+        assertThat(ctl(survivor).doctor("--command-timeout=5s").messages("autopilot"))
                 .anyMatch(message -> message.contains("--force-new-cluster"));
         assertThat(ctl(survivor).run("cluster leave m1 --if-present").err()).contains("no quorum");
         survivor.kill();
@@ -281,10 +284,6 @@ class AutopilotInteropTest {
     }
 
     private static void wipe(Member member) throws IOException {
-        try (var paths = Files.walk(member.dataDir())) {
-            for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
+        Directories.delete(member.dataDir());
     }
 }

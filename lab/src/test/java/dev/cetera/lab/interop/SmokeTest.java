@@ -17,7 +17,7 @@ class SmokeTest {
     @Test
     void ceteraLeadsAndFollowsEtcdAndRejoinsAfterKillNine() throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
-        cluster.start(List.of(Program.underTest(), Program.etcd(), Program.etcd()));
+        cluster.start(List.of(Program.underTestWithoutTraining(), Program.etcd(), Program.etcd()));
         var cetera = cluster.member(0);
         var etcd = cluster.member(1);
         var throughCetera = new Etcdctl(cetera, evidence.directory());
