@@ -134,7 +134,7 @@ enum KnownDifference {
                     "")),
 
     UNCHECKED_TXN_PARTS(
-            "Nested transactions; `prev_kv` and `lease` of a put in a transaction",
+            "Nested transactions, and `prev_kv` and `lease` of a put in a transaction",
             new Harmful(s -> s.spans(V3_5) && hasUncheckedParts(s), Errors.DENIED),
             new Refused(s -> s.anyBefore(V3_5) && hasUncheckedParts(s), Errors.DENIED)),
 
@@ -205,7 +205,7 @@ enum KnownDifference {
                     AuthRoleGrantPermissionRequest.class, grant -> s.facts().grants(grant.getName()) >= 12))),
 
     CREDENTIALS_FIRST(
-            "Invalid request with an invalid token; invalid `member add` or password without root",
+            "Invalid request with an invalid token, or invalid `member add` or password without root",
             new Answered((s, mixed, go) -> s.entersAtCetera()
                     && mixed.failedWith(s.is("MemberAdd") || s.setsPassword() ? Errors.DENIED : "invalid auth token")
                     && go.failedWith(Errors.INVALID))),
