@@ -145,7 +145,7 @@ public final class Mutations {
                 return;
             }
             if (source == null || before.isEmpty()) {
-                throw syntaxError("a diff needs lines that stand in the source");
+                throw syntaxError("a diff needs a context or removed line");
             }
             edits.add(new Mutation.Edit(source, before.toString(), after.toString()));
             before.setLength(0);

@@ -45,7 +45,7 @@ public final class MutationsCommand implements Callable<Integer> {
             return CommandLine.ExitCode.USAGE;
         }
         if (seeds != null && seeds < 1) {
-            System.err.println("--seeds: " + seeds + " is not a number of seeds, which is at least 1");
+            System.err.println("--seeds: " + seeds + " is invalid; expected at least 1");
             return CommandLine.ExitCode.USAGE;
         }
         if (list) {
@@ -77,7 +77,7 @@ public final class MutationsCommand implements Callable<Integer> {
             }
         }
         System.out.println(chosen.size() + " mutations"
-                + (failed.isEmpty() ? ", all noticed" : "; not as it should be: " + String.join(", ", failed)));
+                + (failed.isEmpty() ? ", all detected" : "; unexpected results: " + String.join(", ", failed)));
         return failed.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
@@ -93,7 +93,7 @@ public final class MutationsCommand implements Callable<Integer> {
         System.out.flush();
         try {
             var result = work.run();
-            var others = result.others() > 0 ? " (%d other complaints)".formatted(result.others()) : "";
+            var others = result.others() > 0 ? " (%d other failures)".formatted(result.others()) : "";
             System.out.printf(
                     REST,
                     result.isNoticed() ? result.seed() + 1 : "-",
@@ -109,7 +109,7 @@ public final class MutationsCommand implements Callable<Integer> {
     private static String complaint(Trial.Result result) {
         var complaint = result.complaint();
         if (complaint == null) {
-            return "nobody";
+            return "not detected";
         }
         var line = complaint.lines().findFirst().orElse("").replaceFirst("^(\\w+\\.)*(AssertionError|Violation): ", "");
         return line.length() > MAX_MESSAGE_LENGTH ? line.substring(0, MAX_MESSAGE_LENGTH) + "..." : line;

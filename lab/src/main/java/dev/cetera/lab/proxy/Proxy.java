@@ -40,7 +40,7 @@ public final class Proxy implements AutoCloseable {
             } catch (IOException closed) {
                 return;
             }
-            Thread.ofVirtual().name("line to " + to).start(() -> connect(caller));
+            Thread.ofVirtual().name("connection to " + to).start(() -> connect(caller));
         }
     }
 

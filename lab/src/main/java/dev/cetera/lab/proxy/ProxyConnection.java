@@ -110,7 +110,7 @@ final class ProxyConnection {
         try {
             socket.close();
         } catch (IOException e) {
-            throw new IllegalStateException("a socket that can't be closed", e);
+            throw new IllegalStateException("cannot close a socket", e);
         }
     }
 }

@@ -102,7 +102,7 @@ final class AuthProbes {
                     authModel.allows(
                             request, this::attached, host.engine().membership().version()),
                     user,
-                    () -> "ask for " + kind.getName());
+                    () -> "request " + kind.getName());
         }
     }
 
@@ -170,6 +170,6 @@ final class AuthProbes {
     private void compare(boolean allowed, boolean expected, String user, Supplier<String> what) {
         ReferenceLog.check(
                 allowed == expected,
-                () -> host + (allowed ? " lets " : " doesn't let ") + user + " " + what.get() + " under " + authModel);
+                () -> host + (allowed ? " lets " : " forbids ") + user + " " + what.get() + " under " + authModel);
     }
 }

@@ -51,7 +51,7 @@ final class Backups {
         var database = saved.substring(0, saved.size() - CHECKSUM_BYTES).toByteArray();
         ReferenceLog.check(
                 ByteString.copyFrom(sha256(database)).equals(saved.substring(database.length)),
-                () -> "the snapshot of " + member + " has another checksum");
+                () -> "the snapshot of " + member + " has a wrong checksum");
         var disk = new FakeDisk(1);
         var path = Path.of("/saved/db");
         disk.put(path, database);

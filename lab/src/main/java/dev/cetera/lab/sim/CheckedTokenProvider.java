@@ -64,7 +64,7 @@ final class CheckedTokenProvider implements TokenProvider {
         }
         ReferenceLog.check(
                 user.equals(expected),
-                () -> member + " takes the token " + token + " for that of " + user + ", not of " + expected);
+                () -> member + " maps the token " + token + " to user " + user + ", expected " + expected);
         return claim;
     }
 
@@ -84,7 +84,7 @@ final class CheckedTokenProvider implements TokenProvider {
         for (var token : unused) {
             model.remove(token);
             ReferenceLog.check(
-                    tokenProvider.read(token) == null, () -> member + " takes a token that nobody has used for long");
+                    tokenProvider.read(token) == null, () -> member + " accepts a token that has expired");
         }
     }
 
@@ -106,7 +106,7 @@ final class CheckedTokenProvider implements TokenProvider {
     @Override
     public void opened(String token, String user) {
         ReferenceLog.check(
-                !missed.contains(token), () -> member + " has looked for the token " + token + " before it knew of it");
+                !missed.contains(token), () -> member + " looked up the token " + token + " before registering it");
         tokenProvider.opened(token, user);
         if (enabled) {
             model.put(token, refreshedSession(user));

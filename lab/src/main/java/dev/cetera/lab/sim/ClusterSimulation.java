@@ -245,7 +245,7 @@ public final class ClusterSimulation {
             autoUpgrade = v2Clients == null ? "latest" : "3.5";
         }
         eventQueue.runUntil(end);
-        trace.add("all troubles are over");
+        trace.add("the faults end");
         faultSchedule.end();
         if (downgrades) {
             cancelDowngrade();
@@ -287,7 +287,7 @@ public final class ClusterSimulation {
         var last = hosts.getLast();
         finalChecks.await(() -> hosts.stream().anyMatch(host -> host.services() != null)
                 ? null
-                : "nobody serves before " + last + " has come");
+                : "no member serves before " + last + " starts");
         eventQueue.in(0, last::start);
     }
 
@@ -380,7 +380,7 @@ public final class ClusterSimulation {
                 .add("events", "leases ended", referenceLog.leasesRevoked());
         counts.add(
                 "events",
-                "waits for long work",
+                "lock waits",
                 hosts.stream().mapToInt(Host::waits).sum());
         finalChecks.count(counts);
         return counts.report(trace.hash());
@@ -674,7 +674,7 @@ public final class ClusterSimulation {
         /// concurrent removal.
         private void publishLate(Host leader, long removed) {
             leader.soon(leader.life(), 0, () -> {
-                trace.add(leader.name, "is passed on the name of a removed member");
+                trace.add(leader.name, "receives a publish request for a removed member");
                 var attributes = new Member.Attributes("late", List.of("http://late:1"));
                 V2Clients.forwardTo(leader, Members.publish(1 + random.nextLong(1L << 60), removed, attributes));
             });

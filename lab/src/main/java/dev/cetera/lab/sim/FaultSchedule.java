@@ -179,11 +179,11 @@ final class FaultSchedule {
             case 1 -> {}
             default -> {
                 cutOffPeers.clear();
-                trace.add(leader.name, "stutters");
+                trace.add(leader.name, "loses the appends of its own term");
                 network.stutter(leader, randomDuration(500));
             }
         }
-        trace.add(leader.name, "stumbles, not heard by", cutOffPeers.toString());
+        trace.add(leader.name, "is elected and cut off from", cutOffPeers.toString());
         cutOffPeers.forEach(host -> network.cut(leader, host));
         int life = leader.life();
         if (random.nextBoolean()) {
@@ -210,7 +210,7 @@ final class FaultSchedule {
         var others = new ArrayList<>(faultTarget.hosts());
         others.remove(leader);
         confChangeInDoubt = random.nextBoolean();
-        trace.add(leader.name, "changes the members, and will be cut off from", others.toString());
+        trace.add(leader.name, "sends a configuration change, and will be cut off from", others.toString());
         if (confChangeInDoubt) {
             others.forEach(other -> network.cut(other, leader));
         } else {
@@ -303,7 +303,7 @@ final class FaultSchedule {
             }
             case CUT_CLIENTS -> cutClients(host);
             case SLOW_CLIENTS -> {
-                trace.add(host.name, "is reached slowly by clients");
+                trace.add(host.name, "has slow client links");
                 simEndpoints.to(host).slowDown(randomDuration(1_000));
             }
             case DEFRAGMENT -> operators.defragment(host);
@@ -365,7 +365,7 @@ final class FaultSchedule {
         if (leader == null || faultTarget.hosts().size() == 1) {
             return false;
         }
-        trace.add(leader.name, "hears the others later and later, and will be heard by nobody");
+        trace.add(leader.name, "gets increasingly delayed replies, and will be cut off");
         var others = new ArrayList<>(faultTarget.hosts());
         others.remove(leader);
         int times = 6 + random.nextInt(4);
@@ -412,14 +412,14 @@ final class FaultSchedule {
     private void slowLink(Host from) {
         for (var to : faultTarget.hosts()) {
             if (to != from && random.nextBoolean()) {
-                trace.add(from.name, "reaches slowly", to.name);
+                trace.add(from.name, "has a slow link to", to.name);
                 network.slowDown(from, to, randomDuration(600));
             }
         }
     }
 
     private void disturb() {
-        trace.add("the network is disturbed");
+        trace.add("the network becomes lossy");
         network.disturb(random.nextInt(200), random.nextInt(100), random.nextInt(300), random.nextInt(1000));
     }
 

@@ -221,7 +221,7 @@ public final class FileSimulation {
         attempted = changed;
         tx.commit();
         committed = changed;
-        ReferenceLog.check(contents(bolt).equals(changed), () -> "a commit to a backend file has another outcome");
+        ReferenceLog.check(contents(bolt).equals(changed), () -> "a commit to a backend file has wrong contents");
     }
 
     private static void put(BucketWriter bucket, SortedMap<Integer, Integer> model, int key, int value)
@@ -280,7 +280,7 @@ public final class FileSimulation {
             }
             ReferenceLog.check(
                     backend.hash() == reference.hash(),
-                    () -> "a backend file has gained or lost something in a defragmentation");
+                    () -> "a backend file is changed by defragmentation");
         }
     }
 
@@ -317,7 +317,7 @@ public final class FileSimulation {
     private void checkSpaceUsage(Bolt bolt) throws IOException {
         try (var tx = bolt.write()) {
             var findings = tx.check();
-            ReferenceLog.check(findings.isEmpty(), () -> "a backend file is not sound: " + findings.getFirst());
+            ReferenceLog.check(findings.isEmpty(), () -> "a backend file is inconsistent: " + findings.getFirst());
         }
         long taken = bolt.size() / PAGE;
         long used = bolt.sizeInUse() / PAGE;

@@ -169,7 +169,7 @@ final class FinalChecks {
     @Nullable
     String livingLeases() {
         var leases = referenceLog.model().leases();
-        return leases.isEmpty() ? null : "leases never end: " + leases.keySet();
+        return leases.isEmpty() ? null : "leases never expire: " + leases.keySet();
     }
 
     private void awaitWatches() throws Exception {
@@ -190,25 +190,25 @@ final class FinalChecks {
             why = wait.why();
         }
         if (why != null) {
-            throw ReferenceLog.broken("long after all troubles " + why);
+            throw ReferenceLog.broken("timeout after the faults ended: " + why);
         }
     }
 
     @Nullable
     String unsettled() {
         if (!referenceLog.corruptMembers().isEmpty()) {
-            return referenceLog.corruptMembers() + " are said to be damaged";
+            return referenceLog.corruptMembers() + " still have a CORRUPT alarm";
         }
         if (!referenceLog.learners().isEmpty()) {
             return "the learners " + referenceLog.learners() + " are not promoted";
         }
         var running = members();
         if (running.size() != referenceLog.members().size()) {
-            return running + " run alone";
+            return running + " are the only running members";
         }
         var leaders = running.stream().filter(Host::leads).toList();
         if (leaders.size() != 1) {
-            return "these lead: " + leaders;
+            return "expected one leader, found " + leaders;
         }
         for (var host : running) {
             var engine = host.engine();
@@ -223,7 +223,7 @@ final class FinalChecks {
             }
             var version = expectedVersion();
             if (!host.desk().clusterVersion().equals(version.text())) {
-                return host + " takes " + host.desk().clusterVersion() + " for the cluster's version";
+                return host + " reports " + host.desk().clusterVersion() + " as the cluster version";
             }
             if (!host.desk().release().withoutPatch().equals(version)
                     || host.desk().isDowngrading()) {
@@ -268,16 +268,16 @@ final class FinalChecks {
         long max = host.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
         long behind = log.lastIndex() - log.baseIndex();
         if (behind > max) {
-            return host + " has " + behind + " entries behind its newest snapshot";
+            return host + " has " + behind + " entries after its newest snapshot";
         }
         long bytes = log.bytesBehindBase();
         if (!host.wasFull() && bytes > 2 * simLimits.logLimits().snapshotBytes()) {
-            return host + " has " + bytes + " bytes behind its newest snapshot";
+            return host + " has " + bytes + " bytes after its newest snapshot";
         }
         // A leader retains entries for a follower that has just installed a snapshot.
         long inMemory = host.engine().status().lastIndex() - host.engine().firstIndexInMemory() + 1;
         if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
-            return host + " has " + inMemory + " entries in memory, and a snapshot that stands for most of them";
+            return host + " has " + inMemory + " entries in memory, although a snapshot covers most of them";
         }
         if (host.engine().status().leader() == host.engine().memberId()
                 && inMemory > simLimits.logLimits().catchUpEntries()) {
@@ -285,7 +285,7 @@ final class FinalChecks {
         }
         var files = host.disk().list(Host.SNAPSHOTS);
         if (files.stream().anyMatch(name -> name.startsWith("tmp") || name.startsWith("db.tmp"))) {
-            return host + " keeps what was never finished: " + files;
+            return host + " keeps temporary files: " + files;
         }
         long snapshots = files.stream().filter(name -> name.endsWith(".snap")).count();
         // A received database is named after the index of its snapshot.
@@ -320,7 +320,7 @@ final class FinalChecks {
     void agree(Host through) throws Exception {
         var agreed = new HashSet<Host>();
         callUntilOk(through, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
-        await(() -> agreed.isEmpty() ? "nothing can be agreed on through " + through : null);
+        await(() -> agreed.isEmpty() ? "no proposal commits through " + through : null);
     }
 
     /// Waits until a linearizable read succeeds on every member.
@@ -328,7 +328,7 @@ final class FinalChecks {
         var wanted = members();
         var read = new LinkedHashSet<Host>();
         wanted.forEach(host -> readUntilOk(host, read));
-        await(() -> read.containsAll(wanted) ? null : "nobody writes, and only " + read + " can be read from");
+        await(() -> read.containsAll(wanted) ? null : "idle cluster serves reads only at " + read);
     }
 
     private void readUntilOk(Host host, Set<Host> succeeded) {
@@ -370,7 +370,7 @@ final class FinalChecks {
             var backend = host.engine().machine().backend();
             backend.commit();
             var fault = BackendInvariants.fault(backend, host.engine().membership());
-            ReferenceLog.check(fault.isEmpty(), () -> host + " has a wrong file: " + fault.orElse(""));
+            ReferenceLog.check(fault.isEmpty(), () -> host + " has an invalid backend: " + fault.orElse(""));
             digests.add(ReplicaConsistency.of(host.name, backend));
             checkMemberList(host);
         }
@@ -422,7 +422,7 @@ final class FinalChecks {
             host.reportWrongHashes();
         }
         await(() ->
-                referenceLog.corruptAlarmCount() > before ? null : "no leader notices that others have different keys");
+                referenceLog.corruptAlarmCount() > before ? null : "the leader does not detect different keys");
     }
 
     /// Checks the member list, through which clients and new members find the cluster. Attributes published before
@@ -430,7 +430,7 @@ final class FinalChecks {
     private void checkMemberList(Host host) {
         ReferenceLog.check(
                 referenceLog.wasPublished(host.name, List.of(host.clientUrl())),
-                () -> host + " serves clients at " + host.clientUrl() + ", and has told nobody");
+                () -> host + " serves clients at " + host.clientUrl() + ", and has not published it");
         host.desk().memberList(new Callback<>() {
             @Override
             public void done(MemberListResponse response) {
@@ -445,7 +445,7 @@ final class FinalChecks {
 
             @Override
             public void refused(Refusal why) {
-                throw ReferenceLog.broken(host + " does not say who the members are: " + why.text());
+                throw ReferenceLog.broken(host + " fails MemberList: " + why.text());
             }
         });
     }
@@ -461,14 +461,14 @@ final class FinalChecks {
     private @Nullable String leakedResources(Host host) throws IOException {
         var conf = host.engine().confState();
         if (!Set.copyOf(conf.voters()).equals(referenceLog.members())) {
-            return host + " takes for voters " + conf + ", not " + referenceLog.members();
+            return host + " has the voters " + conf + ", not " + referenceLog.members();
         }
         var machine = host.engine().machine();
         try (var file = machine.backend().snapshot()) {
             long compacted = file.compaction(MetaKey.FINISHED_COMPACTION);
             if (compacted != referenceLog.model().compacted()) {
-                return host + " was not finished with the compaction at "
-                        + referenceLog.model().compacted() + ", its file says " + compacted;
+                return host + " has not finished the compaction at "
+                        + referenceLog.model().compacted() + ", its backend has " + compacted;
             }
             long stored = revisions(file);
             long indexed = machine.store().indexed();
@@ -492,13 +492,13 @@ final class FinalChecks {
         }
         long streams = watching.counters().streams();
         if (watching.asking() > streams) {
-            return host + " is to tell " + watching.asking() + " clients how far it is, and only " + streams + " watch";
+            return host + " has " + watching.asking() + " pending progress requests for " + streams + " streams";
         }
         long events = watching.bytesOnTheWay();
         long responseBytes = simEndpoints.to(host).unsent();
         if (events != 0 || responseBytes != 0) {
-            return host + " still counts " + events + " bytes of events on their way, and " + responseBytes
-                    + " of answers";
+            return host + " still counts " + events + " bytes of events in flight, and " + responseBytes
+                    + " of responses";
         }
         var inFlightCounts = host.engine().outstanding();
         return inFlightCounts.equals(InFlightCounts.NOTHING) ? null : host + " still counts " + inFlightCounts;
@@ -506,7 +506,7 @@ final class FinalChecks {
 
     private static @Nullable String oldSegments(Host host) throws IOException {
         long segments = host.log().oldSegments();
-        return segments > 1 ? host + " keeps " + segments + " segments of its log from before a snapshot" : null;
+        return segments > 1 ? host + " keeps " + segments + " WAL segments from before a snapshot" : null;
     }
 
     private static long revisions(Snapshot file) throws IOException {
@@ -531,7 +531,7 @@ final class FinalChecks {
                             || response.getSerializedSize()
                                     <= simLimits.watchLimits().responseBytes(),
                     () -> watchStream.member() + " sends " + response.getSerializedSize()
-                            + " bytes in one piece, and may send "
+                            + " bytes in one response, above the limit of "
                             + simLimits.watchLimits().responseBytes());
         }
     }
@@ -547,7 +547,7 @@ final class FinalChecks {
     void silent(String member) {
         ReferenceLog.check(
                 members().stream().noneMatch(host -> host.name.equals(member)),
-                () -> member + " does not say how far watches are");
+                () -> member + " ignores watch progress requests");
     }
 
     /// Checks a snapshot that a client has saved.

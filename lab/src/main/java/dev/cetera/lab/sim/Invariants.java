@@ -182,10 +182,10 @@ final class Invariants implements LogView.Listener {
         ReferenceLog.check(
                 !host.engine().membership().isLearner(status.id())
                         || !referenceLog.learners().contains(status.id()),
-                () -> host + " is a learner that was not promoted, and stands for election in term " + request.term());
+                () -> host + " is a learner that was not promoted, and campaigns in term " + request.term());
         long known = Math.min(status.commit(), referenceLog.lastIndex());
         for (long index = host.engine().appliedIndex() + 1; index <= known; index++) {
-            checkApplied(host, referenceLog.entry(index), "stands for election in term " + request.term());
+            checkApplied(host, referenceLog.entry(index), "campaigns in term " + request.term());
         }
         criticalPoints.campaigns(host);
     }
@@ -211,7 +211,7 @@ final class Invariants implements LogView.Listener {
         } else {
             ReferenceLog.check(
                     reply.index() <= log.baseIndex() || log.hardState().term() > reply.term(),
-                    () -> host + " has told its leader that it has entry " + reply.index() + " in term " + reply.term()
+                    () -> host + " acknowledged entry " + reply.index() + " in term " + reply.term()
                             + ", and its log ends at " + log.lastIndex());
         }
     }
@@ -230,7 +230,7 @@ final class Invariants implements LogView.Listener {
             ReferenceLog.check(
                     now.term() > term || (now.term() == term && now.vote() == candidate),
                     () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term
-                            + ", and its log remembers " + now);
+                            + ", but its WAL has the hard state " + now);
         }
     }
 
@@ -265,7 +265,7 @@ final class Invariants implements LogView.Listener {
                 || (now.term() == before.term() && (before.vote() == 0 || before.vote() == now.vote()));
         ReferenceLog.check(
                 valid && now.commit() >= before.commit(),
-                () -> "a member that remembered " + before + " now remembers " + now);
+                () -> "hard state regresses from " + before + " to " + now);
     }
 
     /// Checks that a restarted member uses the membership as of its snapshot's index or, from cluster version 3.6
@@ -291,7 +291,7 @@ final class Invariants implements LogView.Listener {
         if (candidate != null) {
             ReferenceLog.check(
                     log.hardState().vote() == candidate,
-                    () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term + " and remembers "
+                    () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term + ", hard state "
                             + log.hardState());
         }
         var acknowledgement = acknowledgements.get(member);
@@ -300,7 +300,7 @@ final class Invariants implements LogView.Listener {
             var entry = acknowledgement.entry();
             ReferenceLog.check(
                     entry.index() <= log.baseIndex() || entry.equals(log.entry(entry.index())),
-                    () -> host + " has told its leader that it has " + entry + ", and has " + log.entry(entry.index())
+                    () -> host + " acknowledged entry " + entry + ", and has " + log.entry(entry.index())
                             + " there now");
         }
     }
@@ -375,7 +375,7 @@ final class Invariants implements LogView.Listener {
         }
         ReferenceLog.check(
                 referenceLog.configurations().stream().anyMatch(voters -> mayHaveQuorum(voters, lacking)),
-                () -> host + " knows as committed " + entry + ", and " + lacking.size() + " of "
+                () -> host + " has committed " + entry + ", and " + lacking.size() + " of "
                         + referenceLog.members().size() + " members don't have it");
     }
 
@@ -405,7 +405,7 @@ final class Invariants implements LogView.Listener {
         ReferenceLog.check(
                 present > voters.size() / 2,
                 () -> host + " still leads term " + status.term() + ", and of " + voters.size() + " voters only "
-                        + present + " have been there lately");
+                        + present + " are recently active");
     }
 
     /// Checks that a leader with peers steps down if it cannot write to its WAL.
@@ -421,7 +421,7 @@ final class Invariants implements LogView.Listener {
         long since = Math.max(Math.max(now.waitsSince, now.leadsSince), host.awakeSince());
         ReferenceLog.check(
                 eventQueue.now() - since <= HEARD_WITHIN,
-                () -> host + " leads term " + status.term() + " with a disk that takes nothing behind entry " + onDisk);
+                () -> host + " leads term " + status.term() + " with a WAL stalled after entry " + onDisk);
     }
 
     /// Checks Election Safety and Leader Completeness: each term has one leader, which has all entries committed in

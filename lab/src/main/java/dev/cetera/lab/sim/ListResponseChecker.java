@@ -23,7 +23,7 @@ final class ListResponseChecker {
             ReferenceLog.check(
                     !(operation.outcome() instanceof Outcome.Answered(var response))
                             || matchesPastState(operation.request(), response, referenceLog),
-                    () -> operation + " was never so");
+                    () -> operation + " matches no past state");
         }
     }
 

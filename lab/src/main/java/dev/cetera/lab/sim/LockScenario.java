@@ -56,7 +56,7 @@ final class LockScenario {
         eventQueue.runUntil(eventQueue.now() + NOTIFY_WITHIN);
         ReferenceLog.check(
                 third.key == null || !contenderKeys().contains(first.key),
-                () -> "two have the same lock at " + members.getFirst());
+                () -> "two clients hold the same lock at " + members.getFirst());
     }
 
     private boolean awaitCondition(BooleanSupplier condition) throws Exception {
@@ -89,7 +89,7 @@ final class LockScenario {
         }
 
         void giveUp() {
-            call.cancel("it has waited for long enough", null);
+            call.cancel("the contender cancels", null);
         }
 
         @Override

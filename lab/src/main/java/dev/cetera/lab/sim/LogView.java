@@ -227,7 +227,7 @@ final class LogView {
             baseTerm = UNKNOWN_TERM;
         }
         if (entry.index() > lastIndex() + 1) {
-            throw ReferenceLog.broken("a log goes on with " + entry + " behind " + lastIndex());
+            throw ReferenceLog.broken("a WAL has a gap: " + entry + " follows " + lastIndex());
         }
         entries.put(entry.index(), entry);
         if (initialized) {

@@ -177,7 +177,7 @@ final class Network {
         var wanted = addresses(host.engine().membership());
         ReferenceLog.check(
                 known.equals(wanted),
-                () -> host + " looks for the others at " + known + ", and knows that they are at " + wanted);
+                () -> host + " dials its peers at " + known + ", but its membership has " + wanted);
     }
 
     private static Map<Long, String> addresses(Membership members) {
@@ -345,7 +345,7 @@ final class Network {
                 if (inbound.receive(message)) {
                     tap.arriving(message);
                 } else {
-                    trace.add(to.name, "does not take", MessageFormatter.of(message));
+                    trace.add(to.name, "drops", MessageFormatter.of(message));
                 }
             });
         }
@@ -427,7 +427,7 @@ final class Network {
         if (MessageCodec.decode(bytes) instanceof MessageCodec.Decoded.RaftMessage(var message)) {
             return message;
         }
-        throw ReferenceLog.broken("no message of a member: " + HexFormat.of().formatHex(bytes));
+        throw ReferenceLog.broken("not a raft message: " + HexFormat.of().formatHex(bytes));
     }
 
     /// The view that one [SnapshotTransfer] has of the network.

@@ -39,7 +39,7 @@ final class Operators {
     }
 
     void defragment(Host host) {
-        trace.add(host.name, "is to be defragmented");
+        trace.add(host.name, "receives Defragment");
         call(host, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance(), _ -> {});
     }
 
@@ -47,7 +47,7 @@ final class Operators {
     ///
     /// @param then receives the call's status, which is OK if the transfer succeeded
     void moveLeader(Host leader, Host target, Consumer<Status> then) {
-        trace.add(leader.name, "is to hand over to", target.name);
+        trace.add(leader.name, "receives MoveLeader to", target.name);
         var request =
                 MoveLeaderRequest.newBuilder().setTargetID(target.memberId()).build();
         call(leader, MaintenanceGrpc.getMoveLeaderMethod(), request, then);
@@ -55,7 +55,7 @@ final class Operators {
 
     /// Raises or disarms a CORRUPT alarm for a member.
     void corruptAlarm(Host through, long member, AlarmAction action) {
-        trace.add(through.name, "is told of damage:", Long.toHexString(member), action.name());
+        trace.add(through.name, "receives a CORRUPT alarm request:", Long.toHexString(member), action.name());
         var request = AlarmRequest.newBuilder()
                 .setAction(action)
                 .setMemberID(member)
@@ -65,7 +65,7 @@ final class Operators {
     }
 
     void add(Host through, Host added, boolean asLearner, Runnable whenDone) {
-        trace.add(through.name, asLearner ? "is to add the learner" : "is to add", added.name);
+        trace.add(through.name, asLearner ? "receives MemberAdd of learner" : "receives MemberAdd", added.name);
         var request = MemberAddRequest.newBuilder()
                 .addPeerURLs(Host.peerUrl(added.name))
                 .setIsLearner(asLearner)
@@ -74,20 +74,20 @@ final class Operators {
     }
 
     void promote(Host through, long learner) {
-        trace.add(through.name, "is to promote", Long.toHexString(learner));
+        trace.add(through.name, "receives MemberPromote", Long.toHexString(learner));
         var request = MemberPromoteRequest.newBuilder().setID(learner).build();
         call(through, ClusterGrpc.getMemberPromoteMethod(), request, _ -> {});
     }
 
     void remove(Host through, Host removed, Runnable whenDone) {
-        trace.add(through.name, "is to remove", removed.name);
+        trace.add(through.name, "receives MemberRemove", removed.name);
         var request = MemberRemoveRequest.newBuilder().setID(removed.memberId()).build();
         call(through, ClusterGrpc.getMemberRemoveMethod(), request, _ -> whenDone.run());
     }
 
     /// Updates a member's peer URLs.
     void move(Host through, Host member, List<String> peerUrls, Runnable whenDone) {
-        trace.add(through.name, "is to move", member.name, peerUrls.toString());
+        trace.add(through.name, "receives MemberUpdate", member.name, peerUrls.toString());
         var request = MemberUpdateRequest.newBuilder()
                 .setID(member.memberId())
                 .addAllPeerURLs(peerUrls)
@@ -99,7 +99,7 @@ final class Operators {
     ///
     /// @param change creates the change from its request ID
     void reconfigure(Host through, LongFunction<ConfChange> change) {
-        trace.add(through.name, "is to change the members at once");
+        trace.add(through.name, "proposes an unchecked configuration change");
         through.soon(
                 through.life(),
                 0,
@@ -108,13 +108,13 @@ final class Operators {
                     public void done(ConfChangeResult outcome) {
                         trace.add(
                                 through.name,
-                                "has decided on a change:",
+                                "has applied a configuration change:",
                                 outcome.getClass().getSimpleName());
                     }
 
                     @Override
                     public void refused(Refusal why) {
-                        trace.add(through.name, "takes no change of the members:", why.text());
+                        trace.add(through.name, "rejects a configuration change:", why.text());
                     }
                 }));
     }
@@ -126,7 +126,7 @@ final class Operators {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        trace.add(host.name, "has answered an operator:", String.valueOf(status.getCode()));
+                        trace.add(host.name, "responds to the operator:", String.valueOf(status.getCode()));
                         eventQueue.in(0, () -> then.accept(status));
                     }
                 },

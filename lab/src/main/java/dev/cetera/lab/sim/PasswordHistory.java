@@ -59,6 +59,6 @@ final class PasswordHistory {
                 .filter(one -> PlainPasswordHasher.INSTANCE.matches(one.hash(), login.getPassword()))
                 .isPresent();
         ReferenceLog.check(
-                fits, () -> operation + " got a token with entry " + index + ", and had another password then");
+                fits, () -> operation + " got a token with entry " + index + " for an outdated password");
     }
 }

@@ -78,7 +78,7 @@ final class QuiescentScenarios {
         return finalChecks.members().stream()
                 .filter(Host::leads)
                 .findFirst()
-                .orElseThrow(() -> ReferenceLog.broken("nobody leads a cluster at rest"));
+                .orElseThrow(() -> ReferenceLog.broken("an idle cluster has no leader"));
     }
 
     private List<Host> allBut(Host one) {
@@ -109,7 +109,7 @@ final class QuiescentScenarios {
         boolean granted = leader.engine().machine().leases().exists(LEASE);
         operators.moveLeader(leader, next, _ -> {});
         var lessor = next.engine().machine().leases();
-        finalChecks.await(() -> lessor.isPrimary() ? null : leader + " can't hand over to " + next);
+        finalChecks.await(() -> lessor.isPrimary() ? null : leader + " fails to transfer leadership to " + next);
         long minTtl = CHECKPOINTED_TTL - (eventQueue.now() - renewed) / EventQueue.SECOND - 2;
         long left = lessor.timeToLive(LEASE, next.clock.nanos()).remainingSeconds();
         ReferenceLog.check(
@@ -136,9 +136,9 @@ final class QuiescentScenarios {
         leader.soon(leader.life(), 0, () -> leader.engine().leaseRouter().renew(LEASE, countedBy(renewed)));
         eventQueue.runUntil(eventQueue.now() + 20 * EventQueue.MILLISECOND);
         operators.moveLeader(leader, next, _ -> {});
-        finalChecks.await(() -> next.leads() ? null : leader + " can't hand over to " + next);
+        finalChecks.await(() -> next.leads() ? null : leader + " fails to transfer leadership to " + next);
         eventQueue.runUntil(eventQueue.now() + UNTIL_RENEWED);
-        ReferenceLog.check(renewed.get() > 0, () -> leader + " keeps a late renewal, and leads no more");
+        ReferenceLog.check(renewed.get() > 0, () -> leader + " keeps a late renewal after losing leadership");
         finalChecks.await(finalChecks::livingLeases);
         finalChecks.await(finalChecks::unsettled);
     }
@@ -149,8 +149,8 @@ final class QuiescentScenarios {
         var next = allBut(leader).getFirst();
         boolean[] acknowledged = {false};
         operators.moveLeader(leader, next, status -> acknowledged[0] = status.isOk());
-        finalChecks.await(() -> next.leads() ? null : leader + " can't hand over to " + next);
-        finalChecks.await(() -> acknowledged[0] ? null : leader + " does not say that it has handed over to " + next);
+        finalChecks.await(() -> next.leads() ? null : leader + " fails to transfer leadership to " + next);
+        finalChecks.await(() -> acknowledged[0] ? null : leader + " does not confirm the transfer to " + next);
         finalChecks.await(finalChecks::unsettled);
         finalChecks.readEverywhere();
     }
@@ -176,7 +176,7 @@ final class QuiescentScenarios {
         finalChecks.await(finalChecks::unsettled);
         ReferenceLog.check(
                 finalChecks.members().contains(needed),
-                () -> leader + " has removed " + needed + ", without whom there was no majority");
+                () -> leader + " has removed " + needed + ", which the quorum needs");
     }
 
     /// Issues a renewal and several reads at a follower that briefly cannot reach the leader. The follower must
@@ -196,8 +196,8 @@ final class QuiescentScenarios {
         }
         eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
         network.heal();
-        finalChecks.await(() -> renewed.get() > 0 ? null : follower + " does not ask its leader again");
-        finalChecks.await(() -> read.get() >= READERS ? null : follower + " does not ask again where to read");
+        finalChecks.await(() -> renewed.get() > 0 ? null : follower + " does not retry a lost renewal");
+        finalChecks.await(() -> read.get() >= READERS ? null : follower + " does not retry a lost ReadIndex");
         finalChecks.await(finalChecks::unsettled);
     }
 
@@ -227,7 +227,7 @@ final class QuiescentScenarios {
             network.cut(leader, other);
             network.cut(other, leader);
         }
-        finalChecks.await(() -> others.stream().anyMatch(Host::leads) ? null : "nobody leads without " + leader);
+        finalChecks.await(() -> others.stream().anyMatch(Host::leads) ? null : "no leader replaces " + leader);
         network.heal();
         finalChecks.await(finalChecks::unsettled);
     }
@@ -239,10 +239,10 @@ final class QuiescentScenarios {
         long term = leader.engine().status().term();
         isolateMinority(allBut(leader));
         eventQueue.runUntil(eventQueue.now() + QUIET);
-        finalChecks.await(() -> transferPending ? "nobody says what became of a handover in vain" : null);
+        finalChecks.await(() -> transferPending ? "a failed MoveLeader gets no response" : null);
         ReferenceLog.check(
                 leader.leads() && leader.engine().status().term() == term,
-                () -> leader + " gave up leading term " + term + ", and a majority was there all the time");
+                () -> leader + " lost leadership of term " + term + " despite a connected quorum");
         network.heal();
     }
 }

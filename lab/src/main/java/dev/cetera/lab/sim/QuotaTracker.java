@@ -58,12 +58,12 @@ final class QuotaTracker {
                 case Outcome.Answered(PutResponse response) ->
                     ReferenceLog.check(
                             !wasFull(operation, response.getHeader().getRevision()),
-                            () -> operation + " was taken by a member whose file is beyond its quota of " + quotaBytes
+                            () -> operation + " succeeded on a backend beyond its quota of " + quotaBytes
                                     + " bytes");
                 case Outcome.Unknown(var why) ->
                     ReferenceLog.check(
                             alarmed || operation.called() < calm || !why.endsWith(Refusal.NO_SPACE.text()),
-                            () -> operation + " found no room, and no alarm was raised");
+                            () -> operation + " failed with NOSPACE, and no alarm was raised");
                 default -> {}
             }
         }

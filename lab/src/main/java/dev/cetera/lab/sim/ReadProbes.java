@@ -99,13 +99,13 @@ final class ReadProbes {
         @Override
         public void refused(Refusal why) {
             completed = true;
-            trace.add(host.name, "refuses to say where to read:", why.text());
+            trace.add(host.name, "fails a ReadIndex request:", why.text());
         }
 
         /// Checks that the probe has completed, unless the member stopped or was paused.
         void requireEnd() {
             boolean wasInterrupted = host.life() != life || host.awakeSince() > begun;
-            ReferenceLog.check(completed || wasInterrupted, () -> host + " lets a reader wait for ever");
+            ReferenceLog.check(completed || wasInterrupted, () -> host + " never completes a linearizable read");
         }
     }
 }

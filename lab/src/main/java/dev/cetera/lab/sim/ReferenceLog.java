@@ -334,7 +334,7 @@ final class ReferenceLog {
         }
         check(
                 entry.index() == committed.size() + 1,
-                () -> who + " knows as committed " + entry + ", and nobody committed " + (committed.size() + 1));
+                () -> who + " has committed " + entry + ", but no member committed " + (committed.size() + 1));
         committed.add(entry);
         apply(entry);
         storedCheckpoints.retainAll(model.leases().keySet());
@@ -368,7 +368,7 @@ final class ReferenceLog {
                             || version.equals(clusterVersion)
                             || version.equals(downgradeTarget),
                     () -> "entry " + entry.index() + " moves the cluster version from " + clusterVersion + " to "
-                            + version + " unasked");
+                            + version + " without a request");
             clusterVersion = version;
         }
         switch (decoded) {
@@ -417,7 +417,7 @@ final class ReferenceLog {
                 && learners.size() <= maxLearners) {
             check(
                     target != null && permittedRelease.test(target),
-                    () -> "entry " + committed.size() + " changes the release to " + target + " unasked");
+                    () -> "entry " + committed.size() + " changes the release to " + target + " without a request");
             clusterVersion = target;
             lastReleaseChange = committed.size();
             releaseChanges++;
@@ -534,7 +534,7 @@ final class ReferenceLog {
                 check(
                         alarm != AlarmType.CORRUPT || expectedCorrupt.contains(request.getMemberID()),
                         () -> Long.toHexString(request.getMemberID())
-                                + " is taken for damaged by a member, and has the same keys as all");
+                                + " gets a CORRUPT alarm although its keys are intact");
                 corruptAlarmCount += alarm == AlarmType.CORRUPT ? 1 : 0;
                 raised.add(new Alarm(request.getMemberID(), alarm));
                 ranOutOfSpace |= alarm == AlarmType.NOSPACE;
@@ -673,7 +673,7 @@ final class ReferenceLog {
         check(
                 authSnapshot.enabled() == appliedState.access().enabled()
                         && authSnapshot.revision() == appliedState.access().revision(),
-                () -> host + " asks who somebody is: " + authSnapshot.enabled() + ", under revision "
+                () -> host + " has auth enabled: " + authSnapshot.enabled() + ", at auth revision "
                         + authSnapshot.revision() + ", after entry " + index + ", not " + appliedState.access());
     }
 
@@ -706,7 +706,7 @@ final class ReferenceLog {
         var accounts = access(machine.accounts());
         check(
                 accounts.equals(appliedState.access()),
-                () -> host + " has accounts " + accounts + " after entry " + index + ", not " + appliedState.access());
+                () -> host + " has auth " + accounts + " after entry " + index + ", not " + appliedState.access());
         checkTokens(host, index);
         if (index == lastIndex()) {
             checkAlarms(host);
@@ -771,15 +771,15 @@ final class ReferenceLog {
         var known = there.stream()
                 .map(alarm -> new Alarm(alarm.getMemberID(), alarm.getAlarm()))
                 .collect(Collectors.toSet());
-        check(known.equals(raised), () -> host + " has the alarms " + there + ", and raised are " + raised);
+        check(known.equals(raised), () -> host + " has the alarms " + there + ", expected " + raised);
     }
 
     private void checkTokens(Host host, long index) {
         for (var ended : endedTokens) {
             check(
                     ended.index() > index || !host.acceptsToken(ended.token()),
-                    () -> host + " still takes a token of " + ended.user() + " after entry " + index
-                            + ", which ended with entry " + ended.index());
+                    () -> host + " still accepts a token of " + ended.user() + " after entry " + index
+                            + ", invalidated by entry " + ended.index());
         }
     }
 
@@ -832,7 +832,7 @@ final class ReferenceLog {
         }
         check(
                 list.bytes() == bytes,
-                () -> host + " at revision " + revision + ": its index does not know that the keys have " + bytes
+                () -> host + " at revision " + revision + ": its index has a wrong size for keys of " + bytes
                         + " bytes");
     }
 
@@ -883,7 +883,7 @@ final class ReferenceLog {
                 change != null && kind.apply(change.request()).equals(request),
                 () -> operation + " did not make revision " + header.getRevision() + ", that was " + change);
         var expected = ((Outcome.Done<?>) Objects.requireNonNull(change).outcome()).value();
-        check(expected.equals(withRevisionOnly(response, header)), () -> operation + " was answered, not " + expected);
+        check(expected.equals(withRevisionOnly(response, header)), () -> operation + " did not return " + expected);
     }
 
     private static Message withRevisionOnly(Message response, ResponseHeader header) {

@@ -81,7 +81,7 @@ final class ReleaseChanges {
                 .build();
         long lastChange = referenceLog.lastReleaseChange();
         host.soon(host.life(), 0, () -> {
-            trace.add(host.name, "is asked for release", wanted);
+            trace.add(host.name, "receives a change of release to", wanted);
             host.desk().changeRelease(request, new Callback<>() {
                 @Override
                 public void done(ChangeReleaseResponse response) {

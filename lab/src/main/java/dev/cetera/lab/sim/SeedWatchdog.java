@@ -39,7 +39,7 @@ final class SeedWatchdog {
             var run = one.getValue();
             if (polls - run.since() > PATIENCE) {
                 return "seed " + run.seed() + " does not end; replay it with '"
-                        + SimulationFailure.replay(run.seed(), run.members()) + "'. It is at\n"
+                        + SimulationFailure.replay(run.seed(), run.members()) + "'. Stack traces:\n"
                         + stackTraces(one.getKey());
             }
         }

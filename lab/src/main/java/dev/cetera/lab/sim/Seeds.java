@@ -97,7 +97,7 @@ final class Seeds {
             failed(failed);
         } catch (RuntimeException | Error unexpected) {
             simulatorFailed(new IllegalStateException(
-                    "seed " + seed + " could not be judged; replay it with '" + SimulationFailure.replay(seed, size)
+                    "seed " + seed + " crashed the simulator; replay it with '" + SimulationFailure.replay(seed, size)
                             + "'",
                     unexpected));
         } finally {

@@ -84,7 +84,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     @Override
     public void sendMessage(Q message) {
         var bytes = SimMarshalling.bytes(method.streamRequest(message));
-        channel.trace(channel.name(), "is asked:", what(), new SimMarshalling.TracedMessage(message, bytes));
+        channel.trace(channel.name(), "receives:", what(), new SimMarshalling.TracedMessage(message, bytes));
         sendToServer(() -> requireServer().arrived(bytes));
     }
 
@@ -220,7 +220,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private void deliverMessage(byte[] bytes) {
         wanted--;
         var message = method.parseResponse(new ByteArrayInputStream(bytes));
-        channel.trace(channel.name(), "answers:", what(), new SimMarshalling.TracedMessage(message, bytes));
+        channel.trace(channel.name(), "responds:", what(), new SimMarshalling.TracedMessage(message, bytes));
         boolean full = unreadBytes >= window;
         unreadBytes -= bytes.length;
         if (full && unreadBytes < window && !broken && server != null) {
@@ -259,7 +259,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         channel.eventQueue().in(clientNotices, () -> {
             if (!ended) {
                 ended = true;
-                channel.trace(channel.name(), "is lost to", what());
+                channel.trace(channel.name(), "loses the connection of", what());
                 notifyClosed(Status.UNAVAILABLE.withDescription("the connection is lost"), new Metadata());
             }
         });

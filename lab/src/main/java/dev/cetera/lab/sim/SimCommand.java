@@ -53,15 +53,15 @@ public final class SimCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         silence();
         if (members != null && members < 1) {
-            System.err.println("--members " + members + ": a cluster has at least 1");
+            System.err.println("--members " + members + ": expected at least 1");
             return 2;
         }
         if (seeds != null && seeds < 1) {
-            System.err.println("--seeds " + seeds + ": at least 1");
+            System.err.println("--seeds " + seeds + ": expected at least 1");
             return 2;
         }
         if (minutes != null && !(minutes > 0)) {
-            System.err.println("--minutes " + minutes + ": more than 0");
+            System.err.println("--minutes " + minutes + ": expected more than 0");
             return 2;
         }
         long first = seed != null ? seed : ThreadLocalRandom.current().nextLong(ALL_SEEDS);
@@ -89,7 +89,7 @@ public final class SimCommand implements Callable<Integer> {
         }
         long undecided = result.sum().of("checks", "undecided");
         System.out.println(
-                "all promises kept" + (undecided == 0 ? "" : "; " + undecided + " too tangled to be judged in full"));
+                "no violation found" + (undecided == 0 ? "" : "; " + undecided + " histories are undecided"));
         return 0;
     }
 
@@ -102,10 +102,10 @@ public final class SimCommand implements Callable<Integer> {
         }
         try {
             var where = SimEvidence.write(failure, evidence);
-            System.err.println("what it left is in " + where + "; replaying it for its whole trace may take minutes");
+            System.err.println("the artifacts are in " + where + "; the replay for the full trace may take minutes");
             SimEvidence.replay(failure, where);
         } catch (IOException full) {
-            System.err.println("not all could be kept: " + full);
+            System.err.println("cannot save all artifacts: " + full);
         }
         System.err.println("replay it with '" + SimulationFailure.replay(failure.seed(), failure.members()) + "'");
     }

@@ -65,10 +65,10 @@ final class SimEvidence {
         }
         Files.writeString(
                 directory.resolve(COMPLAINT),
-                same ? "a replay came to the same\n" : "a REPLAY CAME TO SOMETHING ELSE\n",
+                same ? "a replay reproduced the failure\n" : "a REPLAY DID NOT REPRODUCE THE FAILURE\n",
                 StandardOpenOption.APPEND);
         if (!whole) {
-            throw new IOException(TRACE + " has no end");
+            throw new IOException(TRACE + " is incomplete");
         }
     }
 }

@@ -128,7 +128,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     public void sendHeaders(Metadata headers) {
         SimThread.yieldPoint();
         require(!headersSent, "headers are sent twice");
-        require(!closed, "headers are sent after the end");
+        require(!closed, "headers are sent after close");
         headersSent = true;
         client.sent(headers);
     }
@@ -143,7 +143,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     @Override
     public void close(Status status, Metadata trailers) {
         SimThread.yieldPoint();
-        require(!closed, "it is closed twice");
+        require(!closed, "the call is closed twice");
         closed = true;
         if (!cancelled) {
             streamWriter.clear();
@@ -154,7 +154,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     /// Checks that a message may be sent now.
     void requireOpen() {
         require(headersSent, "a message is sent before the headers");
-        require(!closed, "a message is sent after the end");
+        require(!closed, "a message is sent after close");
     }
 
     /// Enforces a precondition that gRPC also enforces.

@@ -145,7 +145,7 @@ final class SimStreamWriter implements DirectConnection {
             require(in.get() == 0, "a message is compressed");
             int length = in.getInt();
             begun++;
-            require(length >= 0, "a message is not as long as was said");
+            require(length >= 0, "a message length is not as declared");
             if (length > in.remaining()) {
                 incomplete = Arrays.copyOfRange(in.array(), in.position() - Frames.PREFIX_BYTES, in.limit());
                 break;
@@ -154,7 +154,7 @@ final class SimStreamWriter implements DirectConnection {
             in.get(part);
             parts.add(part);
         }
-        require(begun == messages.number(), "there are not as many messages as was said");
+        require(begun == messages.number(), "the message count is not as declared");
         return parts;
     }
 
@@ -240,7 +240,7 @@ final class SimStreamWriter implements DirectConnection {
             received.write(piece, 0, length);
             require(
                     length > 0 && received.size() <= size && last == (received.size() == size),
-                    "a message is not as long as was said");
+                    "a message length is not as declared");
             if (last) {
                 over = true;
                 client.sent(received.toByteArray());

@@ -233,7 +233,7 @@ public final class Simulation {
         }
         reconcile(member);
         // A single member continues from its backend regardless, so a lost WAL entry would otherwise go unnoticed.
-        check(contained <= logged, "the log had lost what follows " + logged + ", and the database holds " + contained);
+        check(contained <= logged, "the WAL ends at entry " + logged + ", but the backend is at " + contained);
         return member;
     }
 
@@ -296,7 +296,7 @@ public final class Simulation {
             }
             check(
                     taken < unanswered.size(),
-                    "after a restart the state is none of those that may be; compared with all requests applied: "
+                    "after a restart the state matches no prefix of the requests; with all of them applied: "
                             + difference);
             candidate.apply(unanswered.get(taken).request);
         }
@@ -440,7 +440,7 @@ public final class Simulation {
         acknowledged++;
         check(
                 outcome.equals(one.expected),
-                "the answer to " + one.request + " is " + outcome + ", not " + one.expected);
+                "the response to " + one.request + " is " + outcome + ", not " + one.expected);
         pending.remove(one);
     }
 

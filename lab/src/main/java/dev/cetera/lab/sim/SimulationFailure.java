@@ -29,7 +29,7 @@ public final class SimulationFailure extends AssertionError {
         super(
                 "seed " + seed + ", " + members + " members: "
                         + (cause instanceof AssertionError ? cause.getMessage() : cause.toString())
-                        + "; replay it with '" + replay(seed, members) + "'. At last:\n" + artifacts.lastLines(),
+                        + "; replay it with '" + replay(seed, members) + "'. Trace:\n" + artifacts.lastLines(),
                 cause);
         this.seed = seed;
         this.members = members;

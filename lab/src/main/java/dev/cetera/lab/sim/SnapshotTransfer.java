@@ -258,7 +258,7 @@ final class SnapshotTransfer {
             }
             check(
                     stored.size() >= offset && Arrays.equals(stored.toByteArray(), 0, offset, delivered, 0, offset),
-                    () -> to + " would resume a transfer behind bytes that a power loss has damaged");
+                    () -> to + " would resume a transfer after bytes that a power loss has damaged");
         }
 
         private void complete(SnapshotSink open) throws IOException {
@@ -267,7 +267,7 @@ final class SnapshotTransfer {
                     .formatted(snapshot.message().snapshot().meta().index()));
             boolean isNew = !to.disk().exists(received);
             open.finish();
-            check(!lacksEnd, () -> to + " takes a database without its end");
+            check(!lacksEnd, () -> to + " accepts a truncated database");
             if (manifest != null && isNew) {
                 boolean indexed = to.indexChecks().checkReceived(to.disk(), received);
                 check(

@@ -119,7 +119,7 @@ final class WatchAuthProbes {
             boolean wasInterrupted = host.life() != life || host.awakeSince() > since;
             ReferenceLog.check(
                     told.get() || hadLeader || wasInterrupted,
-                    () -> host + " does not tell those who renew leases that it has no leader");
+                    () -> host + " does not notify lease keep-alive streams that it has no leader");
         });
     }
 
@@ -161,7 +161,7 @@ final class WatchAuthProbes {
                     progressNanos + PROGRESS_SLACK,
                     () -> ReferenceLog.check(
                             told || channel.broken() != broken,
-                            () -> host + " does not say how far it is to those who watch in vain"));
+                            () -> host + " sends no progress notification to an idle watcher"));
         }
 
         @Override
@@ -240,7 +240,7 @@ final class WatchAuthProbes {
                 requireEnd();
                 boolean waits = leaderless.containsKey(host) && host.life() == life;
                 if (over || (!waits && random.nextInt(CANCEL_ONE_IN) == 0)) {
-                    call.cancel("seen enough", null);
+                    call.cancel("the probe is finished", null);
                 } else {
                     scheduleCheck();
                 }
@@ -252,7 +252,7 @@ final class WatchAuthProbes {
             long since = Math.max(leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.awakeSince()));
             ReferenceLog.check(
                     !isConnected() || eventQueue.now() - since < CLOSED_WITHIN,
-                    () -> host + " keeps clients who need a leader, and has been without a leader for long");
+                    () -> host + " keeps require-leader streams open without a leader");
         }
 
         private boolean isConnected() {
@@ -271,7 +271,7 @@ final class WatchAuthProbes {
             long since = Math.max(deniedSince, Math.max(told, host.awakeSince()));
             ReferenceLog.check(
                     eventQueue.now() - since < CLOSED_WITHIN,
-                    () -> host + " does not tell '" + user + "' that he may not watch any more");
+                    () -> host + " does not cancel the watch of '" + user + "' after a permission loss");
         }
 
         @Override
@@ -282,11 +282,11 @@ final class WatchAuthProbes {
                 long revision = event.getKv().getModRevision();
                 ReferenceLog.check(
                         referenceLog.mayHaveWatched(revision, user, key, end),
-                        () -> "'" + user + "' was told of revision " + revision + " by " + host
-                                + ", and had no right to it any more");
+                        () -> "'" + user + "' received an event of revision " + revision + " from " + host
+                                + " after losing permission");
             }
             if (response.getCanceled()) {
-                call.cancel("there is nothing to see", null);
+                call.cancel("the watch is canceled", null);
             }
         }
 
@@ -304,7 +304,7 @@ final class WatchAuthProbes {
             boolean wasLost = leaderless.containsKey(host) || ledSince.getOrDefault(host, 0L) >= begun;
             ReferenceLog.check(
                     wasLost || host.life() != life,
-                    () -> host + " sends clients away who need a leader, and has had one all the time");
+                    () -> host + " closes a require-leader stream although it has a leader");
         }
     }
 }

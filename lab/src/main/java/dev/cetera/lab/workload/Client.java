@@ -113,7 +113,7 @@ final class Client {
             case STATUS -> call(to, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
             case HASH_KV -> call(to, MaintenanceGrpc.getHashKVMethod(), requests.hash());
             case ALARM -> call(to, MaintenanceGrpc.getAlarmMethod(), requests.alarm());
-            case ACCOUNT -> throw new IllegalStateException("users and roles are an administrator's");
+            case ACCOUNT -> throw new IllegalStateException("only the administrator sends auth requests");
             case DEFRAGMENT -> call(to, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
             case SNAPSHOT -> saveSnapshot(to);
             case MEMBERS -> call(to, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());

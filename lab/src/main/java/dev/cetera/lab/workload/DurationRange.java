@@ -10,7 +10,7 @@ import java.util.Random;
 public record DurationRange(long least, long most) {
     public DurationRange {
         if (least < 0 || most < least) {
-            throw new IllegalArgumentException("no span: " + least + " to " + most);
+            throw new IllegalArgumentException("invalid duration range: " + least + " to " + most);
         }
     }
 

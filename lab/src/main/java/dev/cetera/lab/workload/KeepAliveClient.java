@@ -124,7 +124,7 @@ final class KeepAliveClient {
             context.stage().in(context.profile().patience().any(context.random()), () -> {
                 if (renewal == entry) {
                     close();
-                    call.cancel("the client has lost its patience", null);
+                    call.cancel("client timeout", null);
                     end(new Outcome.Unknown("given up"));
                 }
             });

@@ -67,16 +67,16 @@ public record Profile(
         ordered.putAll(shares);
         shares = Collections.unmodifiableMap(ordered);
         if (clients < 1 || watchers < 0 || keys < 1 || counters < 1 || leases < 1 || leastTtl < 1 || users < 0) {
-            throw new IllegalArgumentException("a workload needs somebody who does something");
+            throw new IllegalArgumentException("a count or the minimum TTL is out of range");
         }
         if (watchers > 0 && watchStreams < 1) {
             throw new IllegalArgumentException(watchers + " watches and no stream");
         }
         if (shares.values().stream().allMatch(share -> share == 0)) {
-            throw new IllegalArgumentException("nothing to do");
+            throw new IllegalArgumentException("all operation weights are 0");
         }
         if (mostTtl < leastTtl) {
-            throw new IllegalArgumentException("TTLs from " + leastTtl + " to " + mostTtl);
+            throw new IllegalArgumentException("invalid TTL range: " + leastTtl + " to " + mostTtl);
         }
     }
 

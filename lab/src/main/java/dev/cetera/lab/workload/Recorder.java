@@ -45,7 +45,7 @@ final class Recorder {
                     request,
                     called,
                     ended,
-                    outcome == null ? new Outcome.Unknown("still under way") : outcome);
+                    outcome == null ? new Outcome.Unknown("still in flight") : outcome);
         }
     }
 

@@ -79,7 +79,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
     void giveUp() {
         if (!ended) {
             end(new Outcome.Unknown("given up"));
-            call.cancel("the client has lost its patience", null);
+            call.cancel("client timeout", null);
         }
     }
 

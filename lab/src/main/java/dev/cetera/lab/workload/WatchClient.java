@@ -237,7 +237,7 @@ final class WatchClient {
         /// Cancels the stream.
         void drop() {
             close();
-            call.cancel("the client looks elsewhere", null);
+            call.cancel("the client switches members", null);
         }
 
         private void close() {

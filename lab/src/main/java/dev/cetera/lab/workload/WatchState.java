@@ -74,7 +74,7 @@ final class WatchState {
     /// Records a response that arrived at time `at`.
     void received(long at, WatchResponse response) {
         if (stream == null) {
-            throw new IllegalStateException("told without having asked: " + response);
+            throw new IllegalStateException("response without a create request: " + response);
         }
         if (ended && canceling && response.getCanceled()) {
             // A compaction canceled the watch while the cancel request was in flight. etcd responds to that request

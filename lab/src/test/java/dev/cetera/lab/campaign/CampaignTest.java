@@ -15,11 +15,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A short campaign; `bin/lab campaign --minutes N` is the long one. Only promises are asserted: a busy
-/// machine may take its time.
+/// A short campaign; `bin/lab campaign --minutes N` is the long one. It asserts only safety guarantees,
+/// because a busy machine may be slow.
 @Tag("interop")
 class CampaignTest {
-    /// Begins with a crash loop of a single member, and with a snapshot that is broken off among three.
+    /// Starts with a crash loop for one member, and with an aborted snapshot transfer for three.
     private static final long SEED = 18;
 
     @RegisterExtension
@@ -43,7 +43,7 @@ class CampaignTest {
                         Duration.ofSeconds(1),
                         seed,
                         evidence.directory(),
-                        // A test leaves no file system mounted, and needs no package that few have.
+                        // No disk or clock faults: they need a mount and an uncommon package.
                         Set.of(),
                         Settings.FileRetention.DELETED),
                 System.out::println);

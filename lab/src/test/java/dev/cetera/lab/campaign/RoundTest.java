@@ -13,7 +13,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Rounds that end by an [java.io.IOException], for there is no such server.
+/// Rounds that fail with an [java.io.IOException], because the server binary does not exist.
 class RoundTest {
     private static final long SEED = 7;
 

@@ -21,7 +21,7 @@ class SmallDiskTest {
 
     @Test
     void aDiskGoesWhileSomebodyStillUsesIt() throws Exception {
-        assumeTrue(SmallDisk.possible(directory), "only who may mount can try it");
+        assumeTrue(SmallDisk.possible(directory), "needs permission to mount");
         Path mounted = directory.resolve("m1.etcd");
         SmallDisk disk = SmallDisk.mount(mounted);
         try (var _ = Files.newOutputStream(mounted.resolve("log"))) {

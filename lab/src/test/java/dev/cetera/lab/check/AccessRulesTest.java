@@ -35,7 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// User u has role r, which may read and write from b up to d, when access control is turned on.
+/// User u has role r, which may read and write the range from b to d. Auth is enabled.
 class AccessRulesTest {
     private static final long STEP = 10;
 
@@ -82,7 +82,7 @@ class AccessRulesTest {
         now += 2 * STEP;
     }
 
-    /// As `does`, while the operation before it is still under way.
+    /// Adds a successful call that overlaps the previous one.
     private void meanwhile(String user, Message request) {
         var before = operations.getLast();
         operations.add(new Operation(
@@ -182,7 +182,7 @@ class AccessRulesTest {
         breaks();
     }
 
-    // ---- passwords, and what is root's ----
+    // Passwords and root-only calls
 
     private void hasPassword(String password) {
         root(AuthUserAddRequest.newBuilder().setName("u").setPassword(password).build());
@@ -231,7 +231,7 @@ class AccessRulesTest {
     @Test
     void whatIsRootsIsNotForUsers() {
         hasPassword("old");
-        does("u", HashKVRequest.getDefaultInstance(), DONE); // by a member that may not know yet
+        does("u", HashKVRequest.getDefaultInstance(), DONE); // the member may not have enabled auth yet
         isRight();
         triesPassword("old", DONE);
         does("u", HashKVRequest.getDefaultInstance(), DONE);
@@ -242,13 +242,13 @@ class AccessRulesTest {
     void whoRenewsALeaseNeedsNoGoodToken() {
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(7).build();
         does("u", renewal, DONE);
-        does("u", renewal, DENIED); // it may have keys of others
+        does("u", renewal, DENIED); // the lease may have other users' keys
         isRight();
         does("u", renewal, new Outcome.Refused(Refusal.INVALID_TOKEN.code(), Refusal.INVALID_TOKEN.text()));
         breaks();
     }
 
-    // ---- time ----
+    // Timing
 
     @Test
     void anybodyMayDoAnythingWhileAccessControlIsOff() {
@@ -334,7 +334,7 @@ class AccessRulesTest {
         isRight();
     }
 
-    // ---- those who are turned away ----
+    // Denials
 
     @Test
     void whoHasTheRightsIsNotDenied() {

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class AvailabilityTest {
-    /// Three calls, the second of which nobody answers, at 0, 2 and 4 steps.
+    /// Three calls, at steps 0, 2 and 4. The second gets no response.
     private final History history = new HistoryBuilder()
             .does(put("a", "1").build())
             .loses(put("a", "2").build())

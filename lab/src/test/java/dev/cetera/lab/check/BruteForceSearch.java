@@ -73,7 +73,7 @@ final class BruteForceSearch {
         return true;
     }
 
-    /// Nobody is left who had ended before, and what anybody was shown before is there.
+    /// Returns whether all operations that ended before this call are placed, and their revisions are reached.
     private boolean mayBeNext(int next, State state, int done) {
         for (int i = 0; i < operations.size(); i++) {
             var other = operations.get(i);

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 final class CorruptedHistory {
     private CorruptedHistory() {}
 
-    /// The answer to one operation becomes another one.
+    /// Replaces the response to one operation.
     static History answer(History history, Operation operation, Message response) {
         return operation(history, with(operation, new Outcome.Answered(response)));
     }
@@ -34,7 +34,7 @@ final class CorruptedHistory {
                 outcome);
     }
 
-    /// At another time.
+    /// Returns a copy with other call and end times.
     static Operation at(Operation operation, long called, long ended) {
         return new Operation(
                 operation.number(),
@@ -46,7 +46,7 @@ final class CorruptedHistory {
                 operation.outcome());
     }
 
-    /// Replaces the one with the same number.
+    /// Replaces the operation with the same number.
     static History operation(History history, Operation changed) {
         return operations(
                 history,
@@ -59,7 +59,7 @@ final class CorruptedHistory {
         return new History(change.apply(history.operations()), history.watches(), history.settled(), history.members());
     }
 
-    /// Replaces what one stream of a watch was told.
+    /// Replaces the responses on one stream of a watch.
     static History told(
             History history,
             int watch,

@@ -83,25 +83,25 @@ final class HistoryBuilder {
         return this;
     }
 
-    /// Answered as it should be.
+    /// Applies a request and records the correct response.
     HistoryBuilder does(Message request) {
         var step = state.apply(request);
         state = step.after();
         return record(request, answer(step));
     }
 
-    /// Done, and nobody was told.
+    /// Applies a request and records an unknown outcome.
     HistoryBuilder doesUnseen(Message request) {
         state = state.apply(request).after();
         return record(request, new Outcome.Unknown("lost"));
     }
 
-    /// Not done, and nobody was told.
+    /// Records an unknown outcome without applying the request.
     HistoryBuilder loses(Message request) {
         return record(request, new Outcome.Unknown("lost"));
     }
 
-    /// Answered in this way, whatever should be.
+    /// Records the given response without applying the request.
     HistoryBuilder claims(Message request, Message response) {
         return record(request, new Outcome.Answered(response));
     }
@@ -110,7 +110,7 @@ final class HistoryBuilder {
         return record(request, new Outcome.Refused(why.code(), why.text()));
     }
 
-    /// Answered as a state before or after would.
+    /// Records the response that another state would give.
     HistoryBuilder claimsAsOf(State other, Message request) {
         return record(request, answer(other.apply(request)));
     }
@@ -152,7 +152,7 @@ final class HistoryBuilder {
         return this;
     }
 
-    /// A watch of everything, begun at a revision, that was told this.
+    /// Adds a watch with one stream that received these responses.
     HistoryBuilder watch(WatchCreateRequest.Builder request, WatchResponse.Builder... responses) {
         return watch(request, Watch.End.HISTORY, responses);
     }

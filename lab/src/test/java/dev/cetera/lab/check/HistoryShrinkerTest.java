@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class HistoryShrinkerTest {
-    /// One read in the middle shows less than it should.
+    /// One read in the middle misses its key.
     private static History withAStaleRead() {
         var history = RandomHistory.history(RandomHistory.Profile.USUAL, 2);
         var operation = history.operations().stream()

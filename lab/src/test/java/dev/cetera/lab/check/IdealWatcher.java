@@ -26,7 +26,7 @@ final class IdealWatcher {
     private long asked;
     private boolean open;
 
-    /// The next revision to be told of.
+    /// The next revision to deliver.
     private long next;
 
     IdealWatcher(int number, Random random) {

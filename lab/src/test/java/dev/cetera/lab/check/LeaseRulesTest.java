@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class LeaseRulesTest {
     private static final TimeTolerance STRICT = new TimeTolerance(0, SECOND, List.of());
 
-    /// Nobody ever lags.
+    /// No member ever lags.
     private static final TimeTolerance CALM = TimeTolerance.calmSince(-10 * SECOND, 0, SECOND);
 
     /// Lease 7 of ten seconds with key a.

@@ -41,9 +41,9 @@ final class RandomHistory {
     static final long SECOND = 1_000 * MILLISECOND;
     static final TimeTolerance SLACK = new TimeTolerance(0.001, SECOND, List.of());
 
-    /// How much of everything.
+    /// The size of a history.
     ///
-    /// @param lost one of so many answers is; 0 for none
+    /// @param lost one in this many responses is lost; 0 for none
     record Profile(int clients, int operations, int keys, int watches, int lost) {
         static final Profile SMALL = new Profile(4, 60, 4, 3, 8);
         static final Profile USUAL = new Profile(8, 300, 8, 5, 15);
@@ -61,7 +61,7 @@ final class RandomHistory {
     private final List<Operation> operations = new ArrayList<>();
     private final Map<Long, Long> deadlines = new HashMap<>();
     private final Map<Long, Long> ttls = new HashMap<>();
-    /// The newest revision that each member has shown to anybody.
+    /// The newest revision that each member has returned to any client.
     private final Map<String, Long> shown = new HashMap<>();
 
     private final List<IdealWatcher> followers = new ArrayList<>();
@@ -114,7 +114,7 @@ final class RandomHistory {
         agenda.add(new Due(now + delay, scheduled++, what));
     }
 
-    // ---- clients ----
+    // Clients
 
     private void next(int client) {
         in(random.nextLong(40 * MILLISECOND), () -> {
@@ -220,7 +220,7 @@ final class RandomHistory {
                 .build());
     }
 
-    // ---- leases ----
+    // Leases
 
     private LeaseKeepAliveResponse renew(long lease) {
         var response = LeaseKeepAliveResponse.newBuilder()
@@ -260,7 +260,7 @@ final class RandomHistory {
         });
     }
 
-    // ---- requests ----
+    // Requests
 
     private Message request() {
         return switch (random.nextInt(24)) {
@@ -368,7 +368,7 @@ final class RandomHistory {
         return 1 + random.nextLong(6);
     }
 
-    // ---- watches ----
+    // Watches
 
     private void follow(IdealWatcher idealWatcher) {
         idealWatcher.look(now, state, !over);

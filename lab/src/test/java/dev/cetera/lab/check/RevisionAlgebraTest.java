@@ -31,7 +31,7 @@ class RevisionAlgebraTest {
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("RevisionAlgebra"));
     }
 
-    /// The read shows the key in another way.
+    /// Returns the history with a modified key-value in the read's response.
     private History showing(UnaryOperator<KeyValue.Builder> change) {
         var kv = historyBuilder.event(3).getKv().toBuilder();
         var response = RangeResponse.newBuilder()
@@ -114,7 +114,7 @@ class RevisionAlgebraTest {
         var read = get("a").toBuilder().setSerializable(true).build();
         var old = new HistoryBuilder().does(put("a", "1").build()).state();
         historyBuilder.does(read).claimsAsOf(old, read);
-        // Perhaps it has started again in between.
+        // The member may have restarted in between.
         assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .doesNotThrowAnyException();
         historyBuilder.watch(all(4), historyBuilder.created(), progress(3));
@@ -134,7 +134,7 @@ class RevisionAlgebraTest {
         breaks(historyBuilder.history());
     }
 
-    /// The stream lasts from the beginning to the end.
+    /// Extends the watch stream over the whole history, which rules out a restart.
     private static History alive(History history) {
         return CorruptedHistory.told(
                 history,

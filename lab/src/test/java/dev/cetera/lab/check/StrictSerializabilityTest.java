@@ -39,7 +39,7 @@ class StrictSerializabilityTest {
 
     private final HistoryBuilder historyBuilder = new HistoryBuilder();
 
-    // ---- made up histories ----
+    // Random histories
 
     @Test
     void rightHistoriesAreRight() {
@@ -66,7 +66,7 @@ class StrictSerializabilityTest {
         }
     }
 
-    /// Right ones, and the same with an answer, a revision or a time changed.
+    /// Uses valid histories, and copies with a response, a revision or a time changed.
     @Test
     void theSearchAgreesWithOneThatTriesEveryOrder() {
         int right = 0;
@@ -96,7 +96,7 @@ class StrictSerializabilityTest {
         }
     }
 
-    /// Only what has a place in the order.
+    /// Keeps only the linearizable operations.
     private static History ordered(History history) {
         return CorruptedHistory.operations(
                 history,
@@ -151,7 +151,7 @@ class StrictSerializabilityTest {
                 .build());
     }
 
-    // ---- planted violations ----
+    // Injected violations
 
     private void isRight() {
         assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
@@ -185,7 +185,7 @@ class StrictSerializabilityTest {
         historyBuilder
                 .does(put("a", "2").build())
                 .claimsAsOf(before, put("b", "1").build());
-        // Two writes of one revision contradict each other at first sight.
+        // Two writes of one revision are detected before the search.
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("RevisionAlgebra"));
@@ -426,7 +426,7 @@ class StrictSerializabilityTest {
         historyBuilder.claimsAsOf(old, read);
         isRight();
         historyBuilder.claimsAsOf(never, read);
-        // Two values of one key and revision contradict each other at first sight.
+        // Two values of one key and revision are detected before the search.
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> StrictSerializability.check(historyBuilder.history()))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("StrictSerializability"));

@@ -237,7 +237,7 @@ class WatchGuaranteesTest {
         breaks("WatchBookmarkable");
     }
 
-    /// Of two deletions without an answer one took place: not the one that the watch would have been told of.
+    /// One of two deletes with unknown outcome was applied: the one outside the watched range.
     @Test
     void progressSaysWhichUnknownWriteItWasNot() {
         historyBuilder
@@ -346,7 +346,7 @@ class WatchGuaranteesTest {
         historyBuilder.watch(all(4), Watch.End.BROKEN, created(), events(4));
         historyBuilder.does(compact(5));
         historyBuilder.does(delete("x"));
-        // Another stream shows that the member lives on.
+        // Another stream shows that the member has not restarted.
         historyBuilder.watch(all(6), created());
         historyBuilder.watch(all(2).setKey(bytes("x")).clearRangeEnd(), created());
         var history = historyBuilder.history();
@@ -365,9 +365,9 @@ class WatchGuaranteesTest {
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("WatchCompaction"));
     }
 
-    // ---- made up histories ----
+    // Random histories
 
-    /// Of the first watch, which asks for everything.
+    /// Picks a response of the first watch, which covers all keys. Returns -1 if none has events.
     private static int anyResponseWithEvents(List<Watch.TimedResponse> told, Random random) {
         var candidates = IntStream.range(0, told.size())
                 .filter(i -> told.get(i).response().getEventsCount() > 0)
@@ -413,7 +413,7 @@ class WatchGuaranteesTest {
         spoils(
                 told -> {
                     int which = anyResponseWithEvents(told, random);
-                    // The last one of a stream that broke might have been on its way.
+                    // The last response of a broken stream may have been in flight.
                     boolean isFollowed = which >= 0
                             && told.subList(which + 1, told.size()).stream()
                                     .anyMatch(later -> later.response().getEventsCount() > 0);

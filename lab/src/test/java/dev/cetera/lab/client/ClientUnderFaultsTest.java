@@ -34,13 +34,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Members are killed, hung and started again under watches, leases and locks: nothing is lost, nothing comes
-/// twice, and no lock is held by two.
+/// Kills, freezes and restarts members under watches, leases and locks. No write or event is lost or duplicated,
+/// and no lock has two holders.
 @Tag("interop")
 class ClientUnderFaultsTest {
     private static final Duration SOON = Duration.ofSeconds(90);
-    /// Less than the 7 s after which a member gives up what was lost with a leader: whoever calls here copes with
-    /// not knowing what became of it.
+    /// Below the 7 s after which a member times out a proposal that was lost with its leader. The callers here
+    /// tolerate unknown outcomes.
     private static final Duration CALL = Duration.ofSeconds(2);
 
     private static final Duration TTL = Duration.ofSeconds(15);
@@ -126,7 +126,7 @@ class ClientUnderFaultsTest {
                 client.kv().within(SOON).get(GUARDED).first().orElseThrow().version();
         Await.await("the watch of the guarded key has seen all", SOON, () -> guarded.size() >= writes);
         assertThat(guarded).hasSize((int) writes);
-        // Who writes with a token has shut out all lower ones: the order of writes is that of tokens.
+        // A write with a fencing token excludes all lower tokens, so the writes are in token order.
         assertThat(guarded.stream().map(kv -> Long.parseLong(kv.value().string())))
                 .isSorted();
 
@@ -157,8 +157,7 @@ class ClientUnderFaultsTest {
         return thread;
     }
 
-    /// One key after another, each until it is there; a write of unknown fate is looked at before it goes
-    /// again.
+    /// Writes one key after another. Each put is conditional, so it is safe to retry after an unknown outcome.
     private static void write(Client client, AtomicBoolean stop, AtomicInteger acknowledged) {
         var kv = client.kv().within(CALL);
         for (int i = 0; !stop.get(); i++) {
@@ -200,13 +199,12 @@ class ClientUnderFaultsTest {
             var answer = client.kv().within(CALL).commit(Txn.when(held.isHeld()).then(Op.put(GUARDED, token)));
             assertThat(answer.succeeded()).as("the lock is held").isTrue();
         } catch (EtcdException e) {
-            // Done or not: the token tells which.
+            // The outcome is unknown. The watch checks the token if the write was applied.
             assertThat(e.fate()).isNotNull();
         }
     }
 
-    /// Each round one member is killed, hung, or ended in order; it comes back when work has gone on without
-    /// it.
+    /// Each round kills, freezes or gracefully stops one member, and restores it once the clients have made progress.
     private static void hurt(
             Cluster cluster,
             Program program,

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// A request that was given up is carried out when nobody waits for it any more.
+/// Requests that reach the member after the client has abandoned them.
 @Tag("interop")
 class LateRequestTest {
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -42,7 +42,7 @@ class LateRequestTest {
         return evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
     }
 
-    /// Soon notices that nothing comes back.
+    /// Returns a client that detects a stalled connection quickly.
     private Client reaching(StallingProxy water) {
         return evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
@@ -69,7 +69,7 @@ class LateRequestTest {
         var direct = evidence.closing(Client.connect(member.endpoint()));
         try (var session = Session.open(client, SOON)) {
             var mutex = new Mutex(session, "m");
-            mutex.lock().unlock(); // from here on the first request is that for a place
+            mutex.lock().unlock(); // warm-up, so that the next request creates the lock key
             water.stand();
             mutex.lock().unlock();
             water.flow(SOON);

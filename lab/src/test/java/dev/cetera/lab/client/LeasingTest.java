@@ -40,8 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// What a leasing client answers by itself, and that it is never stale, on a member of ours and on one of
-/// etcd's.
+/// A leasing client serves owned keys from its cache and is never stale, against Cetera and against Go etcd.
 @Tag("interop")
 class LeasingTest {
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -56,7 +55,7 @@ class LeasingTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    /// Whose the member is.
+    /// The server implementation.
     enum Whose {
         OURS,
         ETCDS;
@@ -70,7 +69,7 @@ class LeasingTest {
         return evidence.closing(Member.in(evidence.directory(), "solo")).start(whose.program());
     }
 
-    /// One for all tests that leave it running; each finds it empty.
+    /// Returns an emptied member that is shared by the tests that leave it running.
     private Member shared(Whose whose) throws IOException, InterruptedException {
         var member = SHARED.get(whose);
         if (member == null) {
@@ -130,7 +129,7 @@ class LeasingTest {
         var expected = questions.stream().map(client.kv()::run).toList();
         member.freeze();
         var answers = questions.stream().map(kv::run).toList();
-        // A comparison that doesn't hold decides, whatever the members may say to the others.
+        // One failed compare on a cached key decides the transaction, regardless of the uncached keys.
         var decided = kv.commit(Txn.when(Compare.exists(Key.of("unknown")), Compare.missing(K))
                 .then(Op.put("k", "x"))
                 .otherwise(Op.get("k")));
@@ -183,7 +182,7 @@ class LeasingTest {
         assertThat(kv.get("k").header().revision()).isEqualTo(done.header().revision());
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(200)).put("k", "perhaps"))
                 .isInstanceOf(DeadlineException.class);
-        // Who knows what it is now?
+        // The write has an unknown outcome, so the cached value must not be served.
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(200)).get("k")).isInstanceOf(DeadlineException.class);
         member.thaw();
         Await.await(
@@ -217,13 +216,13 @@ class LeasingTest {
         assertThat(done.responses()).hasSize(4);
         assertThat(List.of(text(kv, "j"), text(kv, "k"), text(kv, "k3"))).containsOnly("ghi");
         assertThat(kv.get("in/1").count()).isZero();
-        // What lies beside a range that is deleted is still owned.
+        // Keys outside the deleted range are still owned.
         assertThat(first.size()).isPositive();
         third.delete(KeyRange.prefix("k"));
         assertThat(kv.get(KeyRange.prefix("k")).count()).isZero();
         assertThat(text(kv, "m")).isEqualTo("abc");
         assertThat(client.kv().get("leasing/m").count()).isEqualTo(1);
-        // To the end of all keys, but leasing keys are not for everybody to write.
+        // Writes that cover the leasing prefix are rejected; other ranges are allowed.
         assertThat(third.delete(KeyRange.between(Key.of("m"), Key.of("z"))).deleted())
                 .isEqualTo(1);
         for (var op : List.of(
@@ -273,14 +272,14 @@ class LeasingTest {
                 .isEqualTo(1);
     }
 
-    /// The owner hears nothing of the revocation, nor that its lease is over: it must know by its clock.
+    /// The owner sees neither the revocation nor the lease expiry, and must rely on its own clock.
     @ParameterizedTest
     @EnumSource
     void whoIsCutOffAnswersNothingOnceOthersMayWrite(Whose whose) throws Exception {
         var member = shared(whose);
         var water =
                 evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        // So that it finds another way only when the lease is over.
+        // The client reconnects only after the lease has expired.
         var cutOff = evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
                 .keepAlive(Duration.ofSeconds(2), Duration.ofSeconds(2))
@@ -299,7 +298,7 @@ class LeasingTest {
                 boolean written = writing.isDone();
                 assertThat(text(quick, "k")).isEqualTo("old");
                 assertThat(written)
-                        .as("answered with what is old after the write")
+                        .as("stale value served after the write")
                         .isFalse();
                 answered++;
             }
@@ -308,7 +307,7 @@ class LeasingTest {
         }
         writing.get(30, TimeUnit.SECONDS);
         assertThat(text(owner.kv(), "k")).isEqualTo("new");
-        Await.await("it begins anew", SOON, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
+        Await.await("the key is owned again", SOON, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
     }
 
     @ParameterizedTest
@@ -327,7 +326,7 @@ class LeasingTest {
         other.put("k", "old");
         assertThat(text(owner, "k")).isEqualTo("old");
         water.cut();
-        // Long enough for it to look again.
+        // Long enough for the writer to recheck the owners.
         assertThatThrownBy(() -> other.within(Duration.ofSeconds(3)).delete(KeyRange.prefix("k")))
                 .isInstanceOf(DeadlineException.class);
         assertThat(direct.kv().get("k").count()).isEqualTo(1);
@@ -335,7 +334,7 @@ class LeasingTest {
         assertThat(owner.within(SOON).get("k").count()).isZero();
     }
 
-    /// Nor the common pool: both serve all of the JVM, and he may block.
+    /// The timer and the common pool serve the whole JVM, and a callback may block.
     @ParameterizedTest
     @EnumSource(names = "OURS")
     void whoHearsThatTheTimeOfAWriteIsOverDoesNotHoldUpTheTimer(Whose whose) throws Exception {
@@ -380,7 +379,7 @@ class LeasingTest {
         assertThat(text(owner.kv(), "k")).isEqualTo("new");
     }
 
-    /// Writes that come late, after everybody has given them up, between reads of what is owned.
+    /// Timed-out writes reach the member late, between reads of an owned key.
     @ParameterizedTest
     @EnumSource(names = "OURS")
     void aLateWriteIsNotHidden(Whose whose) throws Exception {

@@ -87,7 +87,7 @@ class ClusterSimulationTest {
     @Test
     @Tag("long")
     void anAppendThatIsAcknowledgedBeforeItIsSyncedIsNoticed() {
-        assertNoticed(InjectedBug.ENTRIES_NOT_PERSISTED, 40, "has told its leader|leads term .* without|committed");
+        assertNoticed(InjectedBug.ENTRIES_NOT_PERSISTED, 40, "acknowledged entry|leads term .* without|committed");
     }
 
     @Test

@@ -36,7 +36,7 @@ class SimEvidenceTest {
                         Objects.requireNonNull(failure.getCause()).getMessage()))
                 .contains("bin/lab sim --members 3 --seed " + failure.seed() + " --seeds 1")
                 .contains("trace %016x".formatted(failure.remains().traceHash()))
-                .contains("a replay came to the same");
+                .contains("a replay reproduced the failure");
         assertThat(directory.resolve(SimEvidence.TRACE)).isNotEmptyFile();
         assertThat(Files.readString(directory.resolve(SimEvidence.TRACE)))
                 .as("all of the trace, up to the end")
@@ -67,7 +67,7 @@ class SimEvidenceTest {
                 .contains("bin/lab sim --members 1 --seed " + failure.seed() + " --seeds 1")
                 .doesNotContain("a replay");
         SimEvidence.replay(failure, directory);
-        assertThat(complaint).content().endsWith("a replay came to the same\n");
+        assertThat(complaint).content().endsWith("a replay reproduced the failure\n");
     }
 
     private static @Nullable SimulationFailure failureAlone(long seed) {
