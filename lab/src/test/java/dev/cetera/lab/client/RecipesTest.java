@@ -59,7 +59,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The client's parts and what is made of them, on one member of ours.
+/// The client's APIs and recipes, against one Cetera member.
 @Tag("interop")
 class RecipesTest {
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -87,7 +87,7 @@ class RecipesTest {
         client.kv().delete(KeyRange.all());
     }
 
-    /// For what the other tests must not feel.
+    /// Starts a separate member, for changes that must not affect the other tests.
     private Member ownMember() throws IOException, InterruptedException {
         return evidence.closing(Member.in(evidence.directory(), "own")).start(Program.underTest());
     }
@@ -114,7 +114,7 @@ class RecipesTest {
         try (var leasing = Leasing.open(client, "leasing/")) {
             var cached = leasing.kv();
             cached.get("config"); // from the members
-            cached.get("config"); // from here, until somebody writes it
+            cached.get("config"); // from the cache, until a client writes the key
             assertThat(leasing.size()).isEqualTo(1);
         }
 
@@ -157,7 +157,7 @@ class RecipesTest {
     void aFreeLockIsNotHadByWhoeverHasLostHisPlaceMeanwhile() throws Exception {
         try (var session = Session.open(client, TTL)) {
             var other = new CompletableFuture<Mutex.Held>();
-            // Between taking the place and looking who is before it.
+            // Runs between the creation of the lock key and the check for earlier owners.
             var slow = evidence.closing(Client.builder()
                     .endpoints(member.endpoint())
                     .observer((method, endpoint, outcome, took, attempts) -> {
@@ -614,7 +614,7 @@ class RecipesTest {
             var ask = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("a"))
                     .build();
-            // Nobody serves yet.
+            // No address is registered yet.
             var answer = KVGrpc.newFutureStub(channel)
                     .withWaitForReady()
                     .withDeadlineAfter(30, TimeUnit.SECONDS)

@@ -55,13 +55,13 @@ final class StallingProxy implements AutoCloseable {
         ways.forEach(way -> way.gate = new CountDownLatch(1));
     }
 
-    /// The same, and nothing that the member says comes back over them either.
+    /// Stalls the existing connections in both directions.
     void cut() {
         ways.forEach(way -> way.backGate = new CountDownLatch(1));
         stand();
     }
 
-    /// Returns when all that was held up is answered.
+    /// Resumes forwarding, and waits until every delayed request has a response.
     void flow(Duration limit) {
         ways.forEach(way -> {
             way.gate.countDown();
@@ -154,7 +154,7 @@ final class StallingProxy implements AutoCloseable {
                     far.getOutputStream().write(frame.bytes);
                 }
                 gate.await();
-                arrived = true; // and stays open: the member may still have to answer
+                arrived = true; // the socket stays open for the member's responses
             } catch (IOException | InterruptedException gone) {
                 arrived = true;
             }
@@ -178,7 +178,7 @@ final class StallingProxy implements AutoCloseable {
         }
     }
 
-    /// To a client that may be gone.
+    /// Discards writes once the client has disconnected.
     private static final class Back {
         private final OutputStream out;
         private boolean gone;

@@ -19,7 +19,7 @@ class MemberTest {
     @TempDir
     private Path directory = Path.of("");
 
-    /// The hook that closes it at the end of the JVM may come while a campaign starts members again.
+    /// The shutdown hook may close a member while a campaign restarts it.
     @Test
     void aClosedMemberIsNotStartedAgain() throws Exception {
         Member member = Member.in(directory, "m1");
@@ -29,7 +29,7 @@ class MemberTest {
         assertThat(member.alive()).isFalse();
     }
 
-    /// A rehearsal that fails, or a cache that the JVM turns down, would only make starts slow.
+    /// A failed AOT training run or a rejected cache has no symptom other than a slow start.
     @Test
     @EnabledOnOs(OS.LINUX)
     @DisabledIfSystemProperty(named = "cetera.server", matches = ".*")

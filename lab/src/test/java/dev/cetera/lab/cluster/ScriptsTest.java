@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What `bin/cetera` and its like do before they start Java.
+/// What the launcher scripts, such as `bin/cetera`, do before they start Java.
 class ScriptsTest {
     private static final Instant BUILT = Instant.parse("2020-01-01T00:00:00Z");
 
@@ -47,7 +47,7 @@ class ScriptsTest {
 
     @Test
     void aCommandIsNotCarriedOutWhenItsRehearsalIsInterrupted() throws Exception {
-        // Like a JVM, the rehearsal ends with a code of its own, and not by the signal.
+        // Like a JVM, the training run handles the signal and exits with a code.
         assertThat(run("""
                 cache_for=x
                 rehearse_launcher() { bash -c 'trap "exit 130" INT; kill -INT 0; sleep 1'; }
@@ -259,9 +259,9 @@ class ScriptsTest {
 
     /// Runs commands as a script that has sourced `lib.sh`.
     ///
-    /// @return what they said, and their exit code
+    /// @return their output and exit code
     private String run(String folder, String commands) throws IOException, InterruptedException {
-        // An interrupt reaches nobody outside, and is not ignored, however the tests were started.
+        // SIGINT stays within the new session and is not ignored, however the tests were started.
         var shell = new ProcessBuilder(
                         "env",
                         "--default-signal=INT",

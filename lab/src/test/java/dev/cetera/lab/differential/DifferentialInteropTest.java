@@ -44,7 +44,7 @@ class DifferentialInteropTest {
                 new History(
                         "3.5",
                         91,
-                        "a late founder applies entries of the provisional version",
+                        "a late initial member applies entries of the provisional version",
                         "cluster 3.5 3.*start m1=etcd-3.5 m2=etcd-3.5\n.*GrantPermission.*start m3=cetera"),
                 new History(
                         "3.6",

@@ -38,8 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Requests that no proper client sends: each gets etcd's code and words, changes nothing, and leaves a member
-/// that goes on and starts again.
+/// Invalid requests: each gets etcd's error code and text and changes nothing. The member keeps running
+/// and can restart.
 @Tag("interop")
 class BadInputInteropTest {
     private static final String FUTURE = "OUT_OF_RANGE: etcdserver: mvcc: required revision is a future revision";
@@ -89,11 +89,11 @@ class BadInputInteropTest {
         refused(FUTURE, () -> kv.range(range().setRevision(99).build()));
         refused(FUTURE, () -> kv.range(range().setRevision(Long.MAX_VALUE).build()));
         refused(COMPACTED, () -> kv.range(range().setRevision(2).build()));
-        // As etcd: no revision at all.
+        // As in etcd, a negative revision means the current one.
         softly.assertThat(kv.range(range().setRevision(-5).build()).getCount()).isEqualTo(1);
         softly.assertThat(kv.range(range().setRevision(Long.MIN_VALUE).build()).getCount())
                 .isEqualTo(1);
-        // etcd 3.3 dies of it.
+        // etcd 3.3 panics on this request.
         refused(
                 "INVALID_ARGUMENT: etcdserver: invalid sort option",
                 () -> kv.range(range().setSortTargetValue(7).build()));
@@ -185,7 +185,7 @@ class BadInputInteropTest {
                         HashKVRequest.newBuilder().setRevision(2).build()));
     }
 
-    /// Entries in the log are met again at every start: one that stops the member stops it for good.
+    /// WAL entries are replayed at every start, so one that crashes the member would crash it each time.
     @Test
     void alarmsThatDoNotExistStopNeitherTheMemberNorItsNextStart() throws Exception {
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The same command lines given to etcdctl and to ceteractl, in every format: standard output, standard error
 /// and exit code are the same. Debian's etcdctl is a 3.4 and ceteractl a 3.3, so some are known to differ: the
-/// whole list is here, and what is on it must differ.
+/// whole list is here, and each entry on it must differ.
 @Tag("interop")
 class CeteractlInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final List<String> FORMATS = List.of("", "json", "table", "fields", "protobuf");
 
-    /// What changes nothing.
+    /// Read-only commands.
     private static final List<Line> READS = Line.all("""
             get a/1
             get nothing
@@ -68,7 +68,7 @@ class CeteractlInteropTest {
             role get r
             txn""");
 
-    /// What is refused, by the program or by the server.
+    /// Commands that the program or the server rejects.
     private static final List<Line> REFUSED = Line.all("""
             get a/1 --consistency=x
             get a/1 --sort-by=x
@@ -146,7 +146,7 @@ class CeteractlInteropTest {
             --cert=/nosuch get a/1
             --user=u:bad get a/1""");
 
-    /// What is to be the same each time, when [#RESET] went before.
+    /// Writes whose output is the same each time that they follow [#RESET].
     private static final List<Line> WRITES = List.of(
             Line.of("put w/1 x"),
             Line.of("put w/1 x --prev-kv"),
@@ -183,21 +183,21 @@ class CeteractlInteropTest {
             --help
             --nosuch""");
 
-    /// @param lines with their formats
+    /// @param lines a pattern for the command lines, including their output format
     private record Known(String lines, String reason) {}
 
     private static final List<Known> KNOWN = List.of(
-            new Known("version", "each says its own"),
-            new Known("get( -w \\w+)?", "3.4 has another text for a lack of arguments"),
+            new Known("version", "each prints its own version"),
+            new Known("get( -w \\w+)?", "3.4 has another error for missing arguments"),
             new Known("lease revoke 1234( -w \\w+)?", "3.3 ends this one with an empty line"),
-            new Known("member list( -w (table|fields))?", "3.4 also shows who is a learner"),
-            new Known("endpoint status( -w (table|fields))?", "3.4 shows more of the answer"),
+            new Known("member list( -w (table|fields))?", "3.4 also shows which members are learners"),
+            new Known("endpoint status( -w (table|fields))?", "3.4 shows more fields of the response"),
             new Known("(member remove|move-leader) zz( -w \\w+)?", "ceteractl takes names, and lists the members"),
             new Known("txn( -w \\w+)?", "ceteractl explains an early end of the input"),
             new Known("alarm \\w+ -w fields", "etcdctl crashes when there is no alarm"),
             new Known(
                     "member promote 1234( -w \\w+)?",
-                    "3.3 has no such command; ceteractl says it without gRPC's words"));
+                    "3.3 has no such command; ceteractl omits gRPC's error prefix"));
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -252,7 +252,7 @@ class CeteractlInteropTest {
             compare(lines, line.in("json"));
         }
         assertThat(differences).isEmpty();
-        assertThat(seen).as("differences that there are").containsExactlyInAnyOrderElementsOf(KNOWN);
+        assertThat(seen).as("observed differences").containsExactlyInAnyOrderElementsOf(KNOWN);
     }
 
     @Test
@@ -284,7 +284,7 @@ class CeteractlInteropTest {
         var lines = member(Program.underTest());
         done(lines, Line.of("put käse brie"));
         for (var line : Line.all("version\nget käse\nget käse -w json\nget a b c")) {
-            // A JVM would take the key for something else in the C locale, and in one that is not installed: ssh brings
+            // A JVM would decode the key wrongly in the C locale, and in one that is not installed: ssh forwards
             // the second from a Mac.
             for (var locale : List.of(Map.of("LC_ALL", "C"), Map.of("LC_ALL", "", "LC_CTYPE", "UTF-8"))) {
                 assertThat(script(lines, locale, line)).as(locale.toString()).isEqualTo(lines.ceteractl(line));
@@ -297,7 +297,7 @@ class CeteractlInteropTest {
         return script(lines, "exec \"$0\" \"$@\"", environment, line);
     }
 
-    /// @param how in the words of a shell, to which the script is `$0` and the line `$@`
+    /// @param how a shell command, in which the script is `$0` and the arguments are `$@`
     private static Result script(CommandLines lines, String how, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
         var script = Path.of(Program.cetera().command().getFirst()).resolveSibling("ceteractl");
@@ -317,7 +317,7 @@ class CeteractlInteropTest {
                 .isEqualTo("\\xfe\n\n\\xff\n\n");
     }
 
-    /// In some containers it warns at each start; here, of large pages that there are not.
+    /// In some containers the JVM warns at each start. Here it warns that large pages are unavailable.
     @Test
     void whatTheJvmWarnsOfIsNotAmongTheData() throws Exception {
         var lines = member(Program.underTest());
@@ -364,7 +364,7 @@ class CeteractlInteropTest {
                 .isEqualTo(keys);
     }
 
-    /// `/dev/full` is a disk without room.
+    /// `/dev/full` simulates a full disk.
     @Test
     void aSnapshotThatHasNoRoomLeavesNothing() throws Exception {
         var lines = member(Program.underTest());
@@ -376,7 +376,7 @@ class CeteractlInteropTest {
         assertThat(part).doesNotExist();
     }
 
-    /// Also by commands that stand, which have another client than the short ones.
+    /// Covers a long-running command too, because those use a different client.
     @Test
     void whoeverDoesNotCheckCertificatesReachesAMemberOfAnUnknownAuthority() throws Exception {
         var authority = new TestAuthority(evidence.directory(), "authority");
@@ -407,7 +407,7 @@ class CeteractlInteropTest {
                         seen::add, () -> differences.add(line + "\netcdctl:   " + expected + "\nceteractl: " + actual));
     }
 
-    /// Without the name of the program, how long it took, and the full stops that 3.4 took from errors. Of a
+    /// Masks the program name, durations, and the final periods that 3.4 removed from errors. Of a
     /// help page only the command's name is kept: the descriptions differ, and 3.4 has more flags in another order.
     private static Result plain(Result result) {
         var out = result.out().startsWith("NAME:\n") ? result.out().split(" - ", 2)[0] : result.out();
@@ -417,11 +417,11 @@ class CeteractlInteropTest {
     private static String plain(String text) {
         var named = text.replace("ceteractl", "etcdctl");
         var timed = named.replaceAll("\\d+(\\.\\d+)?(ms|µs|Âµs|s)\\b", "TIME");
-        // A table is as wide as its times.
+        // A table's width depends on the durations in it.
         return timed.equals(named) ? named : timed.replaceAll("-{2,}| {2,}", " ");
     }
 
-    /// With another revision each time, and other leases.
+    /// Masks revisions and lease IDs, which differ between runs.
     private static Result changed(Result result, String format) {
         var out = format.isEmpty()
                 ? result.out().replaceAll("[0-9a-f]{16}", "ID")

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Gives command lines to Debian's etcdctl, a process each, and to ceteractl, within this one.
+/// Runs command lines with Debian's etcdctl, each in a new process, and with ceteractl in this JVM.
 ///
 /// Confined to its test's thread.
 final class CommandLines {
@@ -28,19 +28,19 @@ final class CommandLines {
     private final Path directory;
 
     /// @param endpoint empty for commands on files
-    /// @param directory for what the processes print
+    /// @param directory holds the output files of the processes
     CommandLines(String endpoint, Path directory) {
         this.endpoint = endpoint;
         this.directory = directory;
     }
 
-    /// One line: words with blanks between them, `''` for an empty one; and what is typed.
+    /// Space-separated arguments, with `''` for an empty one, and the standard input.
     record Line(String words, String input) {
         static Line of(String words) {
             return new Line(words, "");
         }
 
-        /// One of each line of a text.
+        /// Returns one command line for each line of the text.
         static List<Line> all(String text) {
             return text.lines().map(Line::of).toList();
         }
@@ -50,7 +50,7 @@ final class CommandLines {
         }
     }
 
-    /// What it came to. Bytes that are no text stay apart, as characters of their own.
+    /// The exit code and output. Standard output is decoded as ISO 8859-1, which preserves binary data.
     record Result(int code, String out, String err) {}
 
     private List<String> arguments(Line line) {
@@ -92,7 +92,7 @@ final class CommandLines {
         return process(List.of("etcdctl"), Map.of("ETCDCTL_API", "3"), line);
     }
 
-    /// @param program words that the line's follow
+    /// @param program the command, to which the line's arguments are appended
     Result process(List<String> program, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
         var command = new ArrayList<>(program);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Many clients at once move more data than the budgets of a small heap hold. Each waits for its turn.
+/// Many clients at once move more data than the budgets of a small heap hold. Requests wait instead of failing.
 @Tag("interop")
 class ConcurrentLargeValuesInteropTest {
     private static final int CLIENTS = 48;

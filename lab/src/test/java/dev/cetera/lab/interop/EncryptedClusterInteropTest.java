@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Members that speak TLS alone to each other, and demand each other's certificates: a newcomer of another
-/// kind than the leader's is brought up to date by a snapshot, leads, and comes back after it was killed.
+/// Members with mutual TLS between peers. A new member of the other implementation than the leader's
+/// catches up from a snapshot, leads, and rejoins after it is killed.
 @Tag("interop")
 class EncryptedClusterInteropTest {
     private static final Program OURS = Program.underTest();
@@ -32,7 +32,7 @@ class EncryptedClusterInteropTest {
 
     @Test
     void oursIsCaughtUpByAnEtcd() throws Exception {
-        // The second one is ours so that the cluster stays at the version that both know.
+        // The second member is Cetera, so that the cluster stays at a version that both support.
         var joined = joins(OURS, ETCD, OURS);
         assertThat(Files.readString(joined.log()))
                 .contains("successfully received and saved database snapshot")
@@ -45,7 +45,7 @@ class EncryptedClusterInteropTest {
         assertThat(Files.readString(joined.log())).contains("successfully received and saved database snapshot");
     }
 
-    /// @param there the founders; the first one leads
+    /// @param there the initial members; the first one leads
     private Member joins(Program newcomer, Program... there) throws Exception {
         var authority = new TestAuthority(evidence.directory(), "authority");
         var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));

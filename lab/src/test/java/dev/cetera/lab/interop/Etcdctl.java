@@ -18,13 +18,13 @@ final class Etcdctl {
     private final Member member;
     private final Path directory;
 
-    /// @param directory for what the commands print
+    /// @param directory holds the output files of the commands
     Etcdctl(Member member, Path directory) {
         this.member = member;
         this.directory = directory;
     }
 
-    /// What a command left: both outputs stripped.
+    /// The exit code and both outputs, stripped.
     record Answer(int code, String out, String err) {
         /// The last line on standard error: what scripts look at.
         String lastError() {
@@ -59,7 +59,7 @@ final class Etcdctl {
         return new Answer(process.exitValue(), read(out), read(err));
     }
 
-    /// A command that goes on by itself, its output in `out`.
+    /// Starts a command without waiting for it. Its output goes to `out`.
     Process start(Path in, Path out, Path err, String... arguments) throws IOException {
         var command = new ArrayList<>(List.of("etcdctl", "--endpoints", member.endpoint()));
         command.addAll(List.of(arguments));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What somebody types in the first five minutes, and what etcdctl says when the server refuses.
+/// The common etcdctl commands against Cetera, and the errors that etcdctl prints for rejected requests.
 @Tag("interop")
 class EtcdctlInteropTest {
     @RegisterExtension

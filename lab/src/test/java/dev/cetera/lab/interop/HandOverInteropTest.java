@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// One data directory, several programs: what one leaves the next one goes on with.
+/// Cetera and Go etcd take over each other's data directory.
 @Tag("interop")
 class HandOverInteropTest {
     private static final int PUTS = 30_000;
@@ -60,7 +60,7 @@ class HandOverInteropTest {
         }
         member.kill();
 
-        // Ours again first: what it did not have in its bolt file yet comes from the log.
+        // Cetera restarts first, and replays from the WAL what the backend does not have yet.
         member.start(Program.underTest());
         try (var rawConnection = new RawConnection(member)) {
             assertSame(rawConnection.hash(), ours);
@@ -79,7 +79,7 @@ class HandOverInteropTest {
         }
     }
 
-    /// Go's bolt, as etcdctl brings it along, walks the whole file and finds what it expects.
+    /// Has etcdctl read the whole backend with Go's bolt.
     private void assertGoBoltReads(Member member, long newest, long leastKeys) throws Exception {
         var ctl = new Etcdctl(member, evidence.directory());
         String db = member.dataDir().resolve("member/snap/db").toString();
@@ -89,7 +89,7 @@ class HandOverInteropTest {
         assertThat(status.get("totalKey").getAsLong()).isGreaterThan(leastKeys);
     }
 
-    /// Most of the file is free after a compaction, and is given back without anybody asking for it.
+    /// Most of the file is free after a compaction, and the member shrinks it without a Defragment call.
     @Test
     void aRealEtcdGoesOnWithAFileThatHasBecomeShorter() throws Exception {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
@@ -242,7 +242,7 @@ class HandOverInteropTest {
         assertTheSameUnderARealEtcd(member);
     }
 
-    /// Snapshot file, log and bolt file, with compacted history, users, roles and a raised alarm.
+    /// A snapshot file, a WAL and a backend, with compacted history, users, roles and a raised alarm.
     @Test
     void aDirectoryWithAuthenticationAsksItsUsersForTheirPasswords() throws Exception {
         Member member = member("rich", "rich-3.3");
@@ -279,8 +279,8 @@ class HandOverInteropTest {
         assertLeftAlone(Program.etcd(), Program.underTest());
     }
 
-    /// Ours gives up at once, etcd waits for as long as it takes: it has opened the database, whose lock it
-    /// wants, and reads the log when it has that.
+    /// Cetera exits at once. Go etcd opens the backend and waits for its lock indefinitely,
+    /// and opens the WAL only after that.
     private void assertLeftAlone(Program user, Program... intruders) throws Exception {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(user);
@@ -292,7 +292,7 @@ class HandOverInteropTest {
         }
         for (Member rival : rivals) {
             Await.await(
-                    "the second server gives up, or wants the lock",
+                    "the second server exits or waits for the lock",
                     Duration.ofSeconds(60),
                     () -> !rival.alive() || (rival.program().name().equals("etcd") && hasOpen(rival, "/snap/db")));
         }
@@ -302,16 +302,16 @@ class HandOverInteropTest {
         }
         for (Member rival : rivals) {
             assertThat(rival.alive() && hasOpen(rival, ".wal"))
-                    .as("it goes on\n" + rival.logTail())
+                    .as("the second server has opened the WAL\n" + rival.logTail())
                     .isFalse();
         }
     }
 
-    /// Whether its server has a file open whose path ends like this.
+    /// Returns whether the member's process has a file open whose path has this suffix.
     private static boolean hasOpen(Member member, String ending) throws IOException {
         try (var all = Files.list(Path.of("/proc", Long.toString(member.pid()), "fd"))) {
             for (Path each : all.toList()) {
-                // Of one that was closed meanwhile it is the path of the link.
+                // For a descriptor that has been closed since, this is the path of the link itself.
                 if (each.toFile().getCanonicalPath().endsWith(ending)) {
                     return true;
                 }
@@ -325,7 +325,7 @@ class HandOverInteropTest {
         assertThat(member.awaitExit()).as(member.logTail()).isEqualTo(1);
     }
 
-    /// Every file of the data directory, with what is in it.
+    /// Returns the contents of every file in the data directory.
     private static Map<Path, ByteString> files(Member member) throws IOException {
         var found = new TreeMap<Path, ByteString>();
         try (var all = Files.walk(member.dataDir())) {

@@ -28,18 +28,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// jetcd with a user's name and password, whose tokens end under it.
+/// jetcd with password authentication, including tokens that become invalid while in use.
 @Tag("interop")
 class JetcdAuthInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
-    /// More than the second that a token lives here, and the half of one in which its end is noticed.
+    /// Exceeds the token TTL of 1 s plus the 0.5 s in which the member detects the expiry.
     private static final Duration UNUSED = Duration.ofSeconds(2);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    /// A member where root may do all and alice what is below `hers/`.
+    /// Starts a member on which root has all permissions, and alice may read and write under `hers/`.
     private Member member(String... flags) throws IOException, InterruptedException {
         var member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(Program.underTest(), flags);
@@ -112,13 +112,13 @@ class JetcdAuthInteropTest {
                                         seen.add(event.getKeyValue().getKey().toString(UTF_8))))) {
             get(kv.put(bytes("hers/1"), bytes("x")));
             long start = System.nanoTime();
-            Await.await("a token's time is over", SOON, () -> System.nanoTime() - start > UNUSED.toNanos());
+            Await.await("the token has expired", SOON, () -> System.nanoTime() - start > UNUSED.toNanos());
             get(kv.put(bytes("hers/2"), bytes("x")));
-            // A member that starts again knows no token at all.
+            // A restart invalidates all simple tokens.
             member.kill();
             member.start(Program.underTest(), "--auth-token-ttl=1");
             get(kv.put(bytes("hers/3"), bytes("x")));
-            Await.await("the watch goes on", SOON, () -> seen.contains("hers/3"));
+            Await.await("the watch resumes", SOON, () -> seen.contains("hers/3"));
         }
         assertThat(seen).containsExactly("hers/1", "hers/2", "hers/3");
         denied(kv.put(bytes("other"), bytes("x")));
@@ -136,7 +136,7 @@ class JetcdAuthInteropTest {
         get(kv.put(bytes("hers/1"), bytes("y")));
         var root = client(member, "root", "root's").getAuthClient();
         get(root.roleGrantPermission(bytes("writer"), bytes("more"), bytes("morf"), Permission.Type.READWRITE));
-        // What etcd 3.3 says then; no release of jetcd knows what to make of it.
+        // This is the error of etcd 3.3. No release of jetcd handles it.
         assertThatThrownBy(() -> get(kv.put(bytes("more"), bytes("z"))))
                 .hasMessageContaining("auth: revision in header is old");
         var again = client(member, "alice", "alice's").getKVClient();

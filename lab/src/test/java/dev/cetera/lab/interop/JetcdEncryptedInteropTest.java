@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// jetcd by TLS, with certificates on both sides, right and wrong ones.
+/// jetcd over mutual TLS, with valid and invalid certificates.
 @Tag("interop")
 class JetcdEncryptedInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -105,9 +105,9 @@ class JetcdEncryptedInteropTest {
         refused(client(tls -> tls.trustManager(authority.file().toFile())));
         refused(client(showing(strange, authority)));
         refused(client(showing(expired, authority)));
-        // And a client that trusts somebody else does not go on with this server.
+        // A client that trusts another CA rejects this server.
         refused(client(showing(sign("client"), stranger)));
-        // The member is none the worse for it.
+        // The member still serves.
         get(client(showing(sign("client"), authority)).getKVClient().put(KEY, bytes("1")));
     }
 
@@ -139,7 +139,7 @@ class JetcdEncryptedInteropTest {
         get(nobody.get(KEY));
     }
 
-    /// Certificates are exchanged under a running server: who connects after that gets the new ones.
+    /// The certificate files of a running server are replaced. New connections use the new ones.
     @Test
     void aNewCertificateIsShownWithoutARestart() throws Exception {
         var first = client(showing(sign("client"), authority)).getKVClient();
@@ -147,11 +147,11 @@ class JetcdEncryptedInteropTest {
         var next = new TestAuthority(evidence.directory(), "authority");
         next.sign("member", Wish.of("member", "IP:127.0.0.1", "DNS:localhost"));
         var renewed = next.sign("client", Wish.of("client", "IP:127.0.0.1"));
-        Await.await("the next authority's clients are let in", SOON, () -> {
+        Await.await("clients of the new CA are accepted", SOON, () -> {
             var client = client(showing(renewed, next));
             return get(client.getKVClient().get(KEY)).getCount() == 1;
         });
-        // A connection that is there stays.
+        // An existing connection stays open.
         get(first.put(KEY, bytes("2")));
     }
 

@@ -244,7 +244,7 @@ class JetcdInteropTest {
                         SOON,
                         () -> value(events.getLast().getKeyValue()).equals("round " + round));
             }
-            // jetcd tells of each connection that broke, and of nothing else.
+            // jetcd reports each broken connection, and no other error.
             assertThat(errors)
                     .allSatisfy(error -> assertThat(error)
                             .isInstanceOfSatisfying(
@@ -359,10 +359,10 @@ class JetcdInteropTest {
 
             @Override
             public void onCompleted() {
-                // The end of the stream is not what is looked at.
+                // The test does not check the end of the stream.
             }
         });
-        // Three renewals of a lease of 2 seconds, made every third of it: it has outlived itself or nearly so.
+        // Renewals come every third of the TTL, so four of them span about one TTL.
         Await.await("renewals", SOON, () -> renewals.size() >= 4);
         assertThat(renewals).allMatch(renewal -> renewal.getID() == lease && renewal.getTTL() == 2);
         var left = get(leases.timeToLive(
@@ -371,7 +371,7 @@ class JetcdInteropTest {
         assertThat(left.getKeys()).containsExactly(bytes("mortal"));
         keeping.close();
         Await.await(
-                "the key goes with its lease",
+                "the key expires with its lease",
                 SOON,
                 () -> get(kv.get(bytes("mortal"))).getKvs().isEmpty());
         assertThat(get(leases.timeToLive(lease, LeaseOption.DEFAULT)).getTTL()).isEqualTo(-1);

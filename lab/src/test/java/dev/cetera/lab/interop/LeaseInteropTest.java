@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Leases belong to the cluster: no change of leaders loses one or ends one early, and one that nobody renews
-/// ends all the same.
+/// A leader change neither loses a lease nor expires it early, and a lease that is not renewed
+/// still expires.
 @Tag("interop")
 class LeaseInteropTest {
     private static final Program OURS = Program.underTest();
@@ -55,7 +55,7 @@ class LeaseInteropTest {
         var keeper = evidence.closing(new Keeper(cluster, renewed));
 
         assertEveryMemberKnowsTheRestOf(patient);
-        // From ours to etcd or ours, from that one to the next: by force, and by the front door.
+        // Leadership moves between Cetera and Go members, by kills and by transfers.
         killAndBringBack(cluster.member(0));
         assertEveryMemberKnowsTheRestOf(patient);
         cluster.moveLeader(cluster.member(1));
@@ -66,7 +66,7 @@ class LeaseInteropTest {
         long mortal = grant(cluster.member(0), SHORT_SECONDS, "mortal");
         long granted = System.nanoTime();
         cluster.moveLeader(cluster.member(0));
-        cluster.eventually("the lease that nobody renews ends", () -> !exists("mortal"));
+        cluster.eventually("the lease without renewals expires", () -> !exists("mortal"));
         assertThat(System.nanoTime() - granted)
                 .as("life of a lease of %s s, ns", SHORT_SECONDS)
                 .isGreaterThanOrEqualTo(Duration.ofSeconds(SHORT_SECONDS).toNanos());
@@ -76,7 +76,7 @@ class LeaseInteropTest {
         assertIsThere("renewed");
         assertEveryMemberKnowsTheRestOf(patient);
         keeper.close();
-        cluster.eventually("the lease that is renewed no longer ends", () -> !exists("renewed"));
+        cluster.eventually("the lease expires once its renewals stop", () -> !exists("renewed"));
         assertIsThere("patient");
         cluster.awaitSame();
     }
@@ -88,15 +88,15 @@ class LeaseInteropTest {
         member.start(member.program());
     }
 
-    /// A read that was put to a leader of before is refused, and asked again.
+    /// Retries, because a read that was sent to the previous leader fails.
     private void assertIsThere(String key) {
         cluster.eventually("the key " + key + " is there", () -> exists(key));
     }
 
-    /// Followers ask the leader; what it says is what is left, not what was granted or forever.
+    /// Followers forward the request to the leader, which returns the remaining TTL.
     private void assertEveryMemberKnowsTheRestOf(long lease) {
         for (Member member : cluster.running()) {
-            // The one that was asked to grant it knows it; the others may be about to apply it.
+            // Only the member that served the grant is certain to have applied it.
             cluster.eventually(
                     member.name() + " knows the lease",
                     () -> timeToLive(member, lease).getTTL() > 0);
@@ -142,7 +142,7 @@ class LeaseInteropTest {
         return lease;
     }
 
-    /// Renews a lease several times a second, through any member that answers.
+    /// Renews a lease several times a second, through any member that responds.
     private static final class Keeper implements AutoCloseable {
         private static final long PAUSE_NANOS = 200_000_000;
 
@@ -203,7 +203,7 @@ class LeaseInteropTest {
         void awaitRenewals(int more) {
             int enough = renewals.get() + more;
             cluster.eventually("the lease is renewed", () -> renewals.get() >= enough);
-            assertThat(lost).as("the lease was said to be gone").isFalse();
+            assertThat(lost).as("a renewal reported the lease as expired").isFalse();
         }
 
         @Override

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Members come, go and change hands while the cluster is written to.
+/// Members are added, removed and switched between Go and Cetera during writes.
 @Tag("interop")
 class MembershipInteropTest {
     private static final Program OURS = Program.underTest();
@@ -24,7 +24,7 @@ class MembershipInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    /// An etcd is replaced by a new member of ours, then one of ours by a new etcd.
+    /// A new Cetera member replaces a Go member, then a new Go member replaces a Cetera member.
     @Test
     void membersAreReplaced() throws Exception {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, OURS, ETCD));
@@ -46,7 +46,7 @@ class MembershipInteropTest {
         }
     }
 
-    /// Out with `old`, who ends by itself with exit code 0, in with a new one.
+    /// Removes a member, which exits with code 0, and adds a new one.
     private static void replace(Cluster cluster, Member old, Member through, String name, Program program)
             throws Exception {
         cluster.remove(old, through);
@@ -60,8 +60,8 @@ class MembershipInteropTest {
                 .contains("the data-dir used by this member must be removed");
     }
 
-    /// One process stops, another program goes on with its directory: both ways, while the others are written
-    /// to.
+    /// A member stops and the other implementation takes over its data directory. This is done in both
+    /// directions, during writes.
     @Test
     void directoriesAreHandedOverInsideALiveCluster() throws Exception {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, OURS, OURS));

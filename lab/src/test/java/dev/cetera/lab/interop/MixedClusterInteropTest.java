@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Ours and real etcds as members of one cluster, written to and watched all the time: each of them leads,
-/// each of them is killed, and no promise is broken.
+/// Cetera and Go members in one cluster, under constant writes and a watch. Each member leads and
+/// is killed, and no write or event is lost.
 @Tag("interop")
 class MixedClusterInteropTest {
     private static final Program OURS = Program.underTest();

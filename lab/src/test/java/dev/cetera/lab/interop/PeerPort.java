@@ -16,12 +16,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-/// The peer port of one member, spoken to as if by another member, or by nobody that it knows. Immutable.
+/// A client of one member's peer port that poses as another member or as an unknown peer. Immutable.
 final class PeerPort {
     private static final Duration CALL = Duration.ofSeconds(10);
 
-    /// What [#post] and [#get] return where the connection ended without an answer.
-    static final String NO_ANSWER = "no answer";
+    /// What [#post] and [#get] return if the connection closes without a response.
+    static final String NO_ANSWER = "no response";
 
     private final Member member;
     private final Map<String, String> headers;
@@ -31,7 +31,7 @@ final class PeerPort {
         this.headers = headers;
     }
 
-    /// That of `member` in the eyes of `from`, another one of the same cluster.
+    /// Returns a client of the first member's peer port that poses as the second member.
     static PeerPort of(Cluster cluster, Member member, Member from) {
         var header = cluster.status(member).getHeader();
         return new PeerPort(
@@ -51,7 +51,7 @@ final class PeerPort {
         return new PeerPort(member, Map.copyOf(changed));
     }
 
-    /// Status and text of the answer, or [#NO_ANSWER], as in "412 cluster ID mismatch".
+    /// Returns the status and body of the response, or [#NO_ANSWER], as in "412 cluster ID mismatch".
     String post(String path, byte[] body) throws InterruptedException {
         return answer(request(path).POST(HttpRequest.BodyPublishers.ofByteArray(body)));
     }
@@ -69,13 +69,13 @@ final class PeerPort {
             var response = http.send(request.timeout(CALL).build(), HttpResponse.BodyHandlers.ofString());
             return (response.statusCode() + " " + response.body()).strip();
         } catch (HttpTimeoutException e) {
-            throw new AssertionError("neither an answer nor an end of the connection within " + CALL, e);
+            throw new AssertionError("neither a response nor a closed connection within " + CALL, e);
         } catch (IOException e) {
             return NO_ANSWER;
         }
     }
 
-    /// A new one, thus a new connection, each time: a server may end one after a mistake.
+    /// Each request gets a new client and connection, because a server may close one after an error.
     private static HttpClient client() {
         return HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
@@ -89,8 +89,8 @@ final class PeerPort {
         return request;
     }
 
-    /// The first message of `type` that the member sends on its general stream to the one that asks: captured,
-    /// to be sent again later. The one asked for must be frozen meanwhile, or it takes its stream back.
+    /// Captures the first message of `type` on the member's message stream, for a later replay.
+    /// The impersonated member must be frozen, or it reopens the stream for itself.
     byte[] capture(int type) throws IOException, InterruptedException {
         String path = "/raft/stream/message/" + headers.get("X-Server-From");
         try (HttpClient http = client();

@@ -39,15 +39,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What may come in on the peer port and shouldn't. It is refused, said once, and changes nothing: not the
-/// term, not the leader, not the members, not a key; and nobody stops.
+/// Invalid input on the peer port is rejected and logged once. It changes neither the term, the leader,
+/// the membership nor a key, and no member stops.
 @ExtendWith(SoftAssertionsExtension.class)
 @Tag("interop")
 class PeerPortInteropTest {
     private static final Duration CALL = Duration.ofSeconds(10);
     private static final int AGAIN = 30;
 
-    /// Lines that one kind of mistake may cost, however often it is made. Both of two listeners may say it.
+    /// The log lines allowed for one kind of error, however often it occurs: one for each of two listeners.
     private static final int SAID_ONCE = 2;
 
     private static final String TURNED_DOWN = "4\\d\\d .*|500 .*|" + PeerPort.NO_ANSWER;
@@ -73,7 +73,7 @@ class PeerPortInteropTest {
 
     @BeforeAll
     static void start() throws Exception {
-        // Long enough for a busy machine not to elect anew by itself.
+        // Long enough that a busy machine causes no election.
         cluster = EVIDENCE.closing(
                         Cluster.of(EVIDENCE.directory(), 3, "--election-timeout=5000", "--heartbeat-interval=500"))
                 .start(Collections.nCopies(3, Program.underTest()));
@@ -82,7 +82,7 @@ class PeerPortInteropTest {
     @BeforeEach
     void lookAround() throws Exception {
         for (Member member : cluster.members()) {
-            // The test in which it ended has failed, and is to be the only one.
+            // Restart a member that died, so that only the test that stopped it fails.
             if (!member.alive()) {
                 member.start(member.program());
             }
@@ -202,7 +202,7 @@ class PeerPortInteropTest {
         }
     }
 
-    /// Sends it and waits for the end of the connection, with or without an answer.
+    /// Sends the bytes and waits until the connection closes, with or without a response.
     private static void sendRaw(PeerPort port, byte[] bytes) throws IOException {
         try (Socket socket = port.connect()) {
             socket.setSoTimeout((int) CALL.toMillis());
@@ -212,7 +212,7 @@ class PeerPortInteropTest {
             socket.shutdownOutput();
             socket.getInputStream().transferTo(OutputStream.nullOutputStream());
         } catch (SocketException e) {
-            // Cut while it was still being sent to: as good an end as any.
+            // The server may close the connection before everything is sent.
             assertThat(e).hasMessageMatching(".*(reset|Broken pipe|closed).*");
         }
     }
@@ -226,7 +226,7 @@ class PeerPortInteropTest {
         return RaftMessage.of(type, cluster.idOf(target, leader), cluster.idOf(other, leader), term);
     }
 
-    /// Well-formed, from a member, and still not to be believed.
+    /// The messages are well-formed and come from a member, but must be ignored.
     @Test
     void messagesOutOfPlaceChangeNothing() throws Exception {
         PeerPort port = PeerPort.of(cluster, target, other);
@@ -244,7 +244,7 @@ class PeerPortInteropTest {
             sent.add(message(type, 0));
             sent.add(message(type, term));
         }
-        // Of an earlier term, or of none at all: what a leader says counts in its term only.
+        // Messages with an earlier term or without one: a leader's messages are valid only in its term.
         for (long old : new long[] {0, 1}) {
             sent.add(message(RaftMessage.APP, old).at(1, 3, 1L << 40).withEntry(RaftMessage.entry(0, 1, 4, noise)));
             sent.add(message(RaftMessage.HEARTBEAT, old).at(0, 0, 1L << 40));
@@ -252,7 +252,7 @@ class PeerPortInteropTest {
             sent.add(message(RaftMessage.READ_INDEX_RESP, old));
             sent.add(message(RaftMessage.APP_RESP, old).at(0, 1L << 40, 0));
         }
-        // Answers from somebody who was never asked, and of one who is not a member.
+        // Unsolicited responses, and one from a non-member.
         sent.add(message(RaftMessage.APP_RESP, term).at(0, 1L << 40, 0));
         sent.add(message(RaftMessage.HEARTBEAT_RESP, term).at(0, 1L << 40, 0));
         sent.add(RaftMessage.of(
@@ -264,7 +264,7 @@ class PeerPortInteropTest {
         }
     }
 
-    /// What another leader said, word for word, after that leader was one.
+    /// Replays a captured heartbeat after its sender has lost the leadership.
     @Test
     void messagesOfAnEarlierLeaderAreStale() throws Exception {
         PeerPort listening = PeerPort.of(cluster, leader, target);
@@ -284,8 +284,8 @@ class PeerPortInteropTest {
         }
     }
 
-    /// Of an index that the receiver has passed, of one that it has not reached, cut short, and with a file
-    /// that is none. Nothing of them is left on the disk.
+    /// Snapshots at a past and at a future index, whose database is random, empty or
+    /// truncated. None leaves a file on disk.
     @Test
     void snapshotsThatAreNoneAreRefused() throws Exception {
         PeerPort port = PeerPort.of(cluster, target, leader);
@@ -325,8 +325,8 @@ class PeerPortInteropTest {
         }
     }
 
-    /// Connections that say nothing, or stop in the middle of a word. They are ended after a while, which the
-    /// server's own tests show.
+    /// Connections that send nothing, or stall within a request. That they time out is covered by the
+    /// server's own tests.
     @Test
     void halfOpenConnectionsHoldNobodyUp() throws Exception {
         PeerPort port = PeerPort.of(cluster, target, other);
@@ -354,8 +354,8 @@ class PeerPortInteropTest {
         }
     }
 
-    /// A copy of a member's directory, started on other ports, says that it is that member. The member itself
-    /// stays what it is, and nothing that was acknowledged is lost.
+    /// A copy of a member's data directory starts on other ports with the same member ID. The original
+    /// member is unaffected, and no acknowledged write is lost.
     @Test
     void aSecondMemberWithTheSameIdentityDoesNoHarm() throws Exception {
         target.terminate();
@@ -366,7 +366,7 @@ class PeerPortInteropTest {
             copy.launch(
                     target.program(), "--name=" + target.name(), "--election-timeout=5000", "--heartbeat-interval=500");
             Await.await(
-                    "the others speak to it",
+                    "the peers connect to the copy",
                     CALL.multipliedBy(3),
                     () -> copy.logFrom(0).contains("became active"));
             put(leader, 200);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A cluster is lost, and a new one is made of its backup, as etcd's guide to disaster recovery has it.
+/// Restores a lost cluster from its snapshot, following etcd's disaster recovery guide.
 @Tag("interop")
 class RestoreInteropTest {
     @RegisterExtension

@@ -49,7 +49,7 @@ class RevertInteropTest {
         return contents;
     }
 
-    /// Returns an input that runs `meanwhile` when the command asks, and then confirms.
+    /// Returns an input that runs the action when the command prompts, and then confirms.
     private static InputStream confirmingAfter(Runnable meanwhile) {
         return new ByteArrayInputStream("y\n".getBytes(UTF_8)) {
             @Override

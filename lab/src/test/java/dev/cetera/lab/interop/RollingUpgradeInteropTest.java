@@ -19,10 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A cluster under constant writes whose processes are replaced one by one, as etcd's upgrade guide has it:
-/// ours by the etcd 3.4 of the path, and every etcd of 3.2 or 3.3 among [Program#moreEtcds] by ours.
+/// Cetera by the etcd 3.4 on the PATH, and every etcd 3.2 or 3.3 among [Program#moreEtcds] by Cetera.
 @Tag("interop")
 class RollingUpgradeInteropTest {
-    /// Shows that the service went on, however busy the machine is. That leadership is handed over, the logs tell.
+    /// Generous enough for a busy machine. The leadership transfer is checked in the logs instead.
     private static final long LONGEST_GAP_NANOS = 10_000_000_000L;
 
     private static final int SOME = 30;
@@ -30,7 +30,7 @@ class RollingUpgradeInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    /// One way, with what the programs say of themselves: server versions as x.y.z, cluster versions as x.y.
+    /// One upgrade, with the versions that the programs report: x.y.z for servers, x.y for clusters.
     record Way(Program from, Program to, String fromVersion, String toVersion) {
         static Way of(Program from, Program to) {
             return new Way(from, to, from.version(), to.version());
@@ -113,7 +113,7 @@ class RollingUpgradeInteropTest {
         long witnessed = witness.logLength();
         member.terminate();
         cluster.eventually(
-                witness.name() + " says that it lost a peer",
+                witness.name() + " logs that it lost a peer",
                 () -> witness.logFrom(witnessed).contains("peer " + Long.toHexString(id) + " became inactive"));
         long logged = member.logLength();
         member.start(next);
@@ -121,7 +121,7 @@ class RollingUpgradeInteropTest {
         String published = "published {Name:" + member.name() + " ClientURLs:[" + member.endpoint() + "]} to cluster "
                 + Long.toHexString(cluster.status(member).getHeader().getClusterId());
         cluster.eventually(
-                "the log says: " + published, () -> member.logFrom(logged).contains(published));
+                "the log has: " + published, () -> member.logFrom(logged).contains(published));
         boolean finished =
                 cluster.members().stream().allMatch(one -> one.program().equals(way.to()));
         if (!finished) {
@@ -139,7 +139,7 @@ class RollingUpgradeInteropTest {
             return;
         }
         String id = Long.toHexString(cluster.idOf(newer, leader));
-        cluster.eventually("the old leader says who has a higher version", () -> {
+        cluster.eventually("the old leader logs the higher version", () -> {
             String log = leader.logFrom(0);
             return log.contains("the local etcd version " + way.fromVersion() + " is not up-to-date")
                     && log.contains("member " + id + " has a higher version " + way.toVersion());

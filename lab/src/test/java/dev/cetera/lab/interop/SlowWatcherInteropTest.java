@@ -35,11 +35,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Watchers that can't keep up are their own problem: no put waits for them, and the server doesn't keep their
+/// Slow watchers affect only themselves: no put waits for them, and the server does not buffer their
 /// events.
 ///
-/// The bounds are wide, for the machine may be busy; what they catch is a put that waits for a watcher to
-/// catch up, which takes seconds, and events kept for those who don't read them, which is gigabytes.
+/// The bounds are wide, because the machine may be busy. They catch a put that waits for a watcher to
+/// catch up, which takes seconds, and buffering of unread events, which takes gigabytes.
 @Tag("interop")
 class SlowWatcherInteropTest {
     private static final long MAX_PUT_NANOS = 2_000_000_000;
@@ -54,7 +54,7 @@ class SlowWatcherInteropTest {
     @BeforeEach
     void start() throws IOException, InterruptedException {
         member = evidence.closing(Member.in(evidence.directory(), "solo"));
-        // With little heap, a server that keeps what nobody reads ends here instead of growing.
+        // With a small heap, a server that buffers unread events fails instead of growing.
         member.start(Program.underLoad().with(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
         rawConnection = evidence.closing(new RawConnection(member));
     }
@@ -75,7 +75,7 @@ class SlowWatcherInteropTest {
         watcher.check();
         assertThat(beside.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
         assertThat(beside.getValueAtPercentile(50))
-                .as("half of the puts, ns")
+                .as("median put, ns")
                 .isLessThan(10 * alone.getValueAtPercentile(50) + 20_000_000);
         assertThat(residentBytes()).as("resident memory").isLessThan(MAX_RESIDENT_BYTES);
     }
@@ -98,11 +98,11 @@ class SlowWatcherInteropTest {
         Histogram beside = putsOneByOne(500);
         assertThat(beside.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
         assertThat(beside.getValueAtPercentile(50))
-                .as("half of the puts, ns")
+                .as("median put, ns")
                 .isLessThan(10 * alone.getValueAtPercentile(50) + 20_000_000);
         assertThat(residentBytes()).as("resident memory").isLessThan(MAX_RESIDENT_BYTES);
         assertThat(member.get("/health").body()).contains("true");
-        // One who begins to read gets what there is, in order.
+        // A new watcher that reads gets every event, in order.
         var late = new CatchingUp(rawConnection);
         Await.await("a new watcher is served beside them", Duration.ofSeconds(60), () -> late.seen() >= 21_000);
         late.check();
@@ -129,7 +129,7 @@ class SlowWatcherInteropTest {
                 .build();
     }
 
-    /// A stream of its own that takes the answer to its creation and nothing more.
+    /// Opens a watch stream that reads the create response and nothing more.
     private ClientCall<WatchRequest, WatchResponse> deafWatcher() {
         var call = rawConnection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         var created = new AtomicLong();
@@ -193,7 +193,7 @@ class SlowWatcherInteropTest {
             for (Event event : response.getEventsList()) {
                 long due = seen.get() + 2;
                 if (event.getKv().getModRevision() != due) {
-                    wrong.compareAndSet(null, "revision " + event.getKv().getModRevision() + " came instead of " + due);
+                    wrong.compareAndSet(null, "revision " + event.getKv().getModRevision() + " instead of " + due);
                 }
                 seen.incrementAndGet();
             }

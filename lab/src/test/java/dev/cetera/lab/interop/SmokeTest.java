@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The one test with foreign programs that runs without `--interop`: `bin/cetera`, Debian's etcd and etcdctl together.
+/// The only interoperability test that runs without `--interop`: `bin/cetera`, Debian's etcd and etcdctl together.
 class SmokeTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();

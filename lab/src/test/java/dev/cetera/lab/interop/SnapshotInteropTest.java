@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// A member was away for so long that the leader no longer has the entries that it missed: it gets a snapshot.
+/// A member that has missed more entries than the leader retains catches up from a snapshot.
 @Tag("interop")
 class SnapshotInteropTest {
     private static final Program OURS = Program.underTest();
@@ -61,7 +61,7 @@ class SnapshotInteropTest {
                 .start(programs);
     }
 
-    /// Afterwards `late` leads and serves what it got, and restarts from its own files.
+    /// After catching up, the member leads, serves the snapshot's data, and restarts from its own files.
     private void catchesUp(Cluster cluster, Member late, Member leader) throws Exception {
         RawConnection rawConnection = cluster.direct(leader);
         long lease = rawConnection

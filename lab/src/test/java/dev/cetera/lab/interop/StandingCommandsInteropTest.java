@@ -24,26 +24,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The commands that run until they are stopped: ceteractl and Debian's etcdctl stand side by side on one
-/// member, print and copy the same, and end alike.
+/// The commands that run until they are stopped. ceteractl and Debian's etcdctl run against one
+/// member, and must print, copy and exit in the same way.
 @Tag("interop")
 class StandingCommandsInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final long LIMIT_SECONDS = 60;
-    /// The exit code of what ended by this signal.
+    /// The exit code of a process that this signal ended.
     private static final int SIGPIPE = 128 + 13;
 
     private static final int SIGTERM = 128 + 15;
 
     private static final Pattern WATCHERS = Pattern.compile("(?m)^etcd_debugging_mvcc_watcher_total (\\d+)");
 
-    /// What each of [#WATCHES] but those of the past sees last.
+    /// The last value that each of [#WATCHES] receives.
     private static final String LAST = "last";
 
     /// A command that runs until it is stopped.
     ///
-    /// @param words with blanks between them; a `+` is a blank within one
-    /// @param typed nothing if it is empty
+    /// @param words separated by spaces; a `+` stands for a space within an argument
+    /// @param typed a line of standard input; empty for none
     private record Form(String words, String typed, Map<String, String> environment) {
         static Form of(String words) {
             return new Form(words, "", Map.of());
@@ -200,7 +200,7 @@ class StandingCommandsInteropTest {
         }
     }
 
-    /// In JSON values are in base 64, and with `--hex` in another way.
+    /// Values are in Base64 in JSON, and in hexadecimal with `--hex`.
     private static boolean complete(Standing watch) throws IOException {
         var printed = watch.printed();
         return printed.contains(LAST) || printed.contains("bGFzdA==") || printed.contains("\\x6c\\x61\\x73\\x74");
@@ -219,7 +219,7 @@ class StandingCommandsInteropTest {
         }
     }
 
-    /// And nothing is said of the watches that end with it.
+    /// The watches that end with it print no error.
     @Test
     void anInteractiveWatchEndsWithItsInput() throws Exception {
         var lines = lines(shared);
@@ -240,7 +240,7 @@ class StandingCommandsInteropTest {
     @Test
     void aWatchEndsAsWhatItStartedFails() throws Exception {
         var member = shared;
-        Await.await("nobody watches", SOON, () -> watchers(member) == 0);
+        Await.await("no watcher", SOON, () -> watchers(member) == 0);
         for (var line : List.of(
                 "watch w/1 -- false",
                 "watch w/1 -- sh -c kill+-9+$$",
@@ -260,11 +260,11 @@ class StandingCommandsInteropTest {
         }
     }
 
-    /// Ctrl-C reaches both, but a shell goes on when what it has started exits with a code.
+    /// Ctrl-C reaches both processes, but a shell continues if its child exits with a code instead of by the signal.
     @Test
     void anInterruptEndsTheScriptToo() throws Exception {
         for (var program : List.of(etcdctl(), ceteractl())) {
-            Await.await("nobody watches", SOON, () -> watchers(shared) == 0);
+            Await.await("no watcher", SOON, () -> watchers(shared) == 0);
             // In a group of its own, where interrupts are not ignored, however the tests were started.
             var script = new ArrayList<>(
                     List.of("env", "--default-signal=INT", "setsid", "--wait", "bash", "-c", "\"$0\" \"$@\"; echo on"));
@@ -301,7 +301,7 @@ class StandingCommandsInteropTest {
         }
     }
 
-    /// Holds a lock, and under it something that runs until there is a certain file.
+    /// Takes a lock and runs a command under it that waits until the file exists.
     private Standing locking(Member member, List<String> program, String words, Path mayEnd) throws IOException {
         var waiting = "echo begun; until test -e " + mayEnd + "; do sleep 0.1; done; echo ended";
         var lock = start(member, program, Form.of(words + " -- timeout 60 sh -c " + waiting.replace(' ', '+')));
@@ -309,7 +309,7 @@ class StandingCommandsInteropTest {
         return lock;
     }
 
-    /// It must not go on without the lock.
+    /// The command must not continue without the lock.
     @Test
     void aLockIsHeldUntilWhatItWasTakenForEndsWhateverSignalComes() throws Exception {
         var member = shared;
@@ -329,7 +329,7 @@ class StandingCommandsInteropTest {
         }
     }
 
-    /// Which would be tried for as long as the lock lives. It has the 10 s that a signal leaves.
+    /// The unlock would be retried for the lock's whole TTL. A signal limits it to 10 s.
     @Test
     void aSignalEndsTheFreeingOfALockThatNoMemberAnswers() throws Exception {
         var member = member("solo");
@@ -399,7 +399,7 @@ class StandingCommandsInteropTest {
         assertThat(pairs(to, "''", "")).isEqualTo(all);
     }
 
-    /// @param cut what keys begin with, which is left out
+    /// @param cut the prefix to remove from the returned keys
     private static Map<String, String> pairs(CommandLines lines, String prefix, String cut) {
         var result = lines.ceteractl(Line.of("get " + prefix + " --prefix"));
         assertThat(result.code()).isZero();

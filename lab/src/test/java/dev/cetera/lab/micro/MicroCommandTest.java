@@ -27,7 +27,7 @@ class MicroCommandTest {
                         "dev.cetera.watch.EventBench");
     }
 
-    /// One of each kind of state that is quickly made; what they cost on a busy machine is not judged.
+    /// Runs the benchmarks whose setup is quick. Their results are not checked, because the machine may be busy.
     @Test
     void aBenchThatRunsHasARowWithWhatItTookAndAllocated() {
         assertThat(run(

@@ -83,7 +83,7 @@ class MutationsTest {
                 .map(mutation -> dynamicTest(mutation.name(), () -> {
                     var result = Trial.of(mutation, mutation.seeds());
                     assertThat(result.isNoticed())
-                            .as("%s in %s seeds; other complaint: %s", mutation, mutation.seeds(), result.complaint())
+                            .as("%s in %s seeds; other violation: %s", mutation, mutation.seeds(), result.complaint())
                             .isTrue();
                 }));
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class NetworkTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
-    /// How long silence is listened to: the shorter, the fewer mistakes are found; none is made up.
+    /// How long a test waits to see that nothing arrives. A shorter wait may miss a bug, but never fails falsely.
     private static final int A_MOMENT_MILLIS = 60;
 
     @RegisterExtension
@@ -29,7 +29,7 @@ class NetworkTest {
 
     private final Network network = evidence.closing(new Network());
 
-    /// A server called "b", and how to get to it.
+    /// A server called "b", behind a proxy.
     private final class Ends {
         private final ServerSocket server = listen();
         private final Proxy proxy;
@@ -172,7 +172,7 @@ class NetworkTest {
         var ends = new Ends(Network.UNKNOWN);
         Socket fromA = ends.call();
         Socket atA = ends.accept();
-        // The first request names nobody.
+        // The first request does not identify its sender.
         say(fromA, "GET /version HTTP/1.1\r\nHost: b\r\n\r\n");
         assertThat(hear(atA, 34)).endsWith("\r\n\r\n");
         say(fromA, "POST /raft HTTP/1.1\r\nx-server-f");

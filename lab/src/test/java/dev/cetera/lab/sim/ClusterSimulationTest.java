@@ -31,7 +31,7 @@ class ClusterSimulationTest {
         reports.addAll(run(1, SEEDS / 4));
         reports.addAll(run(5, SEEDS / 4));
         var sum = reports.stream().reduce(Report.NOTHING, Report::plus);
-        // All of it must have happened for this to mean anything.
+        // The runs must have covered every kind of request, fault and event.
         for (var kind : OperationKind.values()) {
             if (kind != OperationKind.COUNT) { // which shows as a range and a transaction
                 assertThat(sum.of("requests", kind.name()))
@@ -109,7 +109,7 @@ class ClusterSimulationTest {
                 .toList());
     }
 
-    /// @param complaint what must be noticed, as a regular expression
+    /// @param complaint a regular expression for the expected violation
     private static void assertNoticed(InjectedBug injectedBug, int mostSeeds, String complaint) {
         var noticed = OwnPool.call(() -> LongStream.range(0, mostSeeds)
                 .parallel()

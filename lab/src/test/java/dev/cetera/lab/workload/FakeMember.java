@@ -31,17 +31,17 @@ final class FakeMember extends Channel {
     private final long id;
     private final List<Call<?, ?>> calls = new ArrayList<>();
 
-    /// What every call ends with; null while it works.
+    /// The status with which every call fails; null while the member works.
     @Nullable
     Status failure;
 
-    /// It takes requests, carries them out, and says nothing.
+    /// Whether it applies requests without responding.
     boolean silent;
 
-    /// It says twice that a watch is there.
+    /// Whether it sends each watch's create response twice.
     boolean stutters;
 
-    /// Largest number of events in a part of a response, for watches that take parts.
+    /// The most events in one fragment, for watches that accept fragments.
     int part = Integer.MAX_VALUE;
 
     FakeMember(FakeScheduler stage, FakeStore store, String name, long id) {
@@ -55,7 +55,7 @@ final class FakeMember extends Channel {
         return new Endpoint(name, this);
     }
 
-    /// Ends all calls under way.
+    /// Fails all calls in flight.
     void fail(Status status) {
         List.copyOf(calls).forEach(call -> call.end(status));
     }
@@ -154,7 +154,7 @@ final class FakeMember extends Channel {
             }
         }
 
-        // ---- watches ----
+        // Watches
 
         private void watch(WatchRequest request) {
             switch (request.getRequestUnionCase()) {
@@ -237,7 +237,7 @@ final class FakeMember extends Channel {
         final WatchCreateRequest request;
         long next;
 
-        /// How many of all events it has looked at.
+        /// The index of the next event of the store to examine.
         int seen;
 
         Watch(WatchCreateRequest request, long next) {

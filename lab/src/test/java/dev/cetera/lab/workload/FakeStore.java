@@ -67,7 +67,7 @@ final class FakeStore {
         return compacted;
     }
 
-    /// Of all revisions, in order.
+    /// Returns the events of all revisions, in order.
     List<Event> events() {
         return events;
     }
@@ -174,7 +174,7 @@ final class FakeStore {
         };
     }
 
-    // ---- keys ----
+    // Keys
 
     Map<ByteString, KeyValue> at(long asked) {
         if (asked >= revision) {
@@ -249,7 +249,7 @@ final class FakeStore {
                 .build();
     }
 
-    // ---- transactions ----
+    // Transactions
 
     private TxnResponse txn(long member, TxnRequest txn) {
         boolean succeeded = holds(txn);

@@ -57,7 +57,7 @@ class WatchClientTest {
         assertThat(broken).isGreaterThan(40);
     }
 
-    /// The first revision that it is to be told of; 0 when it was never there.
+    /// Returns the first revision that the watch must receive, or 0 if it was never created.
     private static long start(Watch watch) {
         for (var watchStream : watch.legs()) {
             if (watchStream.request().getStartRevision() > 0) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class WorkloadInteropTest {
     private static final Duration LENGTH = Duration.ofSeconds(5);
 
-    /// On a machine with more to do than it can, a second is soon gone.
+    /// Generous, because an overloaded machine can stall for a second.
     private static final double CLOCK_RATE = 0.05;
 
     private static final Duration OVERDUE = Duration.ofSeconds(30);
@@ -64,10 +64,10 @@ class WorkloadInteropTest {
                 stage.in(0, workload::begin);
                 stage.in(LENGTH.toNanos(), workload::end);
                 Await.await(
-                        "everything is answered", LENGTH.plus(Cluster.PATIENCE), () -> stage.call(workload::isSettled));
+                        "every call has ended", LENGTH.plus(Cluster.PATIENCE), () -> stage.call(workload::isSettled));
                 stage.in(0, workload::readAll);
                 Await.await("everything is read", Cluster.PATIENCE, () -> stage.call(workload::isSettled));
-                // What nobody can know without bookmarks is not asked for.
+                // Without reliable progress notifications, watches cannot be checked for completeness.
                 boolean settled = profile.progress() == Profile.Progress.BOOKMARK;
                 return stage.call(() -> workload.history(settled, 1));
             } finally {

@@ -36,7 +36,7 @@ class LearnerInteropTest {
 
         Member go = addAndPromote(mixed, "go", Program.etcd(release), founder);
         mixed.lead(go);
-        // As a follower, the founder forwards the promotion to the Go leader.
+        // As a follower, the initial member forwards the promotion to the Go leader.
         Member cetera = addAndPromote(mixed, "cetera", CETERA, founder);
         mixed.lead(cetera);
 

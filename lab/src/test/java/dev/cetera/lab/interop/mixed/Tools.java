@@ -24,7 +24,7 @@ final class Tools {
         return run(etcdctlCommand(member, arguments));
     }
 
-    /// Restores a backup with etcdutl 3.7 for one founder of `cluster`.
+    /// Restores a backup with etcdutl 3.7 for one initial member of `cluster`.
     static void restore(Path backup, Cluster cluster, Member member) throws IOException, InterruptedException {
         var founders = cluster.members().stream()
                 .map(each -> each.name() + "=" + each.peerUrl())

@@ -36,7 +36,7 @@ class VersionGapInteropTest {
         return evidence.closing(Cluster.of(evidence.directory(), 3, "--bcrypt-cost=4"));
     }
 
-    /// Starts two of the three founders, which leaves the cluster at the provisional version.
+    /// Starts two of the three initial members, which leaves the cluster at the provisional version.
     private static void startTwo(Cluster cluster, Program go) throws Exception {
         // A member's reserved ports accept connections until its first start, and Go waits for a response without
         // limit.
