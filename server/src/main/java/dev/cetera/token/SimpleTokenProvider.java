@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Issues tokens that consist of sixteen random letters, a dot, and the index of the raft entry that registered them.
 /// Each use resets a token's TTL. Tokens take a bounded share of the heap: beyond it the least recently used ones
-/// expire
-/// early, and their clients authenticate again.
+/// expire early, and their clients authenticate again.
 ///
 /// Thread-safe through a concurrent map. Only the applier and [#sweep] add or remove tokens.
 public final class SimpleTokenProvider implements TokenProvider {

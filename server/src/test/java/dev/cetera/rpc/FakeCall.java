@@ -15,12 +15,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A call whose client takes something only when it is told to.
+/// A server call whose readiness the test controls.
 public final class FakeCall<A> extends ServerCall<InputStream, A> {
-    /// Messages that the service has asked for.
+    /// The number of messages that the service has requested.
     public final AtomicInteger requested = new AtomicInteger();
 
-    /// What the service has answered.
+    /// The responses that the service has sent.
     public final List<A> sent = new CopyOnWriteArrayList<>();
 
     public volatile boolean ready;
@@ -35,14 +35,14 @@ public final class FakeCall<A> extends ServerCall<InputStream, A> {
         this(Attributes.EMPTY);
     }
 
-    /// Begins the call and brings a message.
+    /// Starts the call and delivers one request.
     public ServerCall.Listener<InputStream> ask(ServerCallHandler<InputStream, A> handler, MessageLite request) {
         var listener = handler.startCall(this, new Metadata());
         listener.onMessage(new ByteArrayInputStream(request.toByteArray()));
         return listener;
     }
 
-    /// How it ended.
+    /// Waits for the call to close and returns its status code.
     public Status.Code code() throws Exception {
         return end.get(10, TimeUnit.SECONDS).getCode();
     }

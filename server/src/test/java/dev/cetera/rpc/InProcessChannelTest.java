@@ -58,7 +58,7 @@ final class InProcessChannelTest {
         node.close();
     }
 
-    /// What a caller hears, one at a time.
+    /// Records the responses and the status of a call.
     private static final class Heard<A> extends ClientCall.Listener<A> {
         final Semaphore messages = new Semaphore(0);
         final List<A> all = new ArrayList<>();

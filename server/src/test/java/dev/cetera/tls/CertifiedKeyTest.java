@@ -27,7 +27,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Certificates and keys in all the forms that Go takes.
+/// Tests certificates and keys in all formats that Go accepts.
 class CertifiedKeyTest {
     @TempDir
     Path directory;

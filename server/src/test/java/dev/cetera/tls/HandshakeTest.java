@@ -50,7 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Both sides' engines against each other, without a socket.
+/// Runs handshakes between a client and a server engine, without a socket.
 class HandshakeTest {
     private static final SocketAddress HERE = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     private static final String ADDRESS = "IP:127.0.0.1";
@@ -104,7 +104,7 @@ class HandshakeTest {
         return accepting.getSession();
     }
 
-    /// @param there what is on the way to the server
+    /// @param there the bytes in flight to the server
     private static void shake(SSLEngine dialing, SSLEngine accepting, ByteBuffer there) throws SSLException {
         dialing.setUseClientMode(true);
         accepting.setUseClientMode(false);
@@ -191,7 +191,7 @@ class HandshakeTest {
                         .isEqualTo("tls: failed to verify certificate: x509: certificate signed by unknown authority"));
     }
 
-    /// Widespread recipes make such keys, and etcd takes them.
+    /// Common guides generate such keys, and etcd accepts them.
     @Test
     void aKeyMayBeForEnciphermentAloneOnBothSides() throws IOException {
         var here = authority.sign("here", Wish.of("server", ADDRESS).forEncipherment());
@@ -375,7 +375,7 @@ class HandshakeTest {
         shake(open(side(client)), strict);
     }
 
-    /// What a server logs of a caller who does not take its certificate.
+    /// Returns the error that a server logs when the client rejects its certificate.
     private static String told(ServerTls server, ClientTls client, String host) throws TlsException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
         var accepting = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
@@ -437,7 +437,7 @@ class HandshakeTest {
         var elsewhere = authority.sign("elsewhere", Wish.of("member", "IP:10.0.0.1"));
         var unnamed = authority.sign("unnamed", Wish.of("member"));
         var local = authority.sign("local", Wish.of("member", "DNS:localhost"));
-        // Brackets are for addresses alone, so Java knows that there is no such host and asks no name server.
+        // Brackets are valid only around an IP address, so the lookup fails without a DNS query.
         var unknown = authority.sign("unknown", Wish.of("member", "DNS:[no-such-host]"));
         shake(tls, dialing(client));
         shake(tls, dialing(unnamed));
@@ -449,7 +449,7 @@ class HandshakeTest {
                 .hasMessageStartingWith("tls: \"127.0.0.1\" does not match any of DNSNames [\"[no-such-host]\"]");
     }
 
-    /// Which one comes first is chance.
+    /// The order of PTR records is arbitrary.
     @Test
     void anyNameOfAMembersAddressMayBeTheOneInItsCertificate() throws IOException {
         var pod =

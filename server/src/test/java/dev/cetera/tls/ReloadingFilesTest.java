@@ -15,7 +15,7 @@ class ReloadingFilesTest {
     @TempDir
     Path directory;
 
-    /// What the file holds; null while it can't be read.
+    /// The file's content, or null while it is unreadable.
     private @Nullable String content = "old";
 
     private long nanos;

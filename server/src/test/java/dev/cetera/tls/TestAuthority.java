@@ -43,19 +43,19 @@ public final class TestAuthority {
 
     /// A certificate and its key in files.
     public record Signed(Path certificate, Path key, X509Certificate x509, KeyPair keys) {
-        /// As the certificate of one side, which trusts an authority and demands certificates from it.
+        /// Returns TLS settings that present this certificate, trust a CA and require client certificates.
         public Config.Tls side(Path trust) {
             return new Config.Tls(certificate.toString(), key.toString(), "", trust.toString(), "", true, false);
         }
 
-        /// The same, with a list of revoked certificates.
+        /// Returns the same settings with a CRL.
         public Config.Tls side(Path trust, Path revoked) {
             return new Config.Tls(
                     certificate.toString(), key.toString(), "", trust.toString(), revoked.toString(), true, false);
         }
     }
 
-    /// What a certificate says.
+    /// The contents of a certificate to issue.
     ///
     /// @param names    `IP:127.0.0.1` or `DNS:localhost`
     /// @param lifetime from yesterday on; may be over
@@ -80,7 +80,7 @@ public final class TestAuthority {
             return new Wish(commonName, names, lifetime, List.of(KeyPurposeId.id_kp_serverAuth), usage);
         }
 
-        /// With a key that is not for signatures.
+        /// Returns a copy whose key usage excludes signatures.
         public Wish forEncipherment() {
             var encipherment = new KeyUsage(KeyUsage.keyEncipherment | KeyUsage.dataEncipherment);
             return new Wish(commonName, names, lifetime, purposes, encipherment);
@@ -140,17 +140,17 @@ public final class TestAuthority {
                 .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate())));
     }
 
-    /// The authority's own certificate.
+    /// Returns the CA's certificate.
     public X509Certificate certificate() {
         return certificate;
     }
 
-    /// The file that it is in.
+    /// Returns the CA's certificate file.
     public Path file() {
         return directory.resolve(name.toString().replace("CN=", "") + ".pem");
     }
 
-    /// Signs a certificate, in files of this name.
+    /// Issues a certificate, and writes it and its key to files with this base name.
     public Signed sign(String file, Wish wish, Extension... extensions) {
         var pair = pair();
         try {
@@ -190,7 +190,7 @@ public final class TestAuthority {
         }
     }
 
-    /// Writes the list of these and no other certificates as revoked.
+    /// Writes a CRL that revokes exactly these certificates.
     public Path revoke(Signed... revoked) {
         try {
             var builder = new JcaX509v2CRLBuilder(certificate.getSubjectX500Principal(), yesterday());
@@ -206,7 +206,7 @@ public final class TestAuthority {
         }
     }
 
-    /// Puts a new file in the place of an old one, as tools that exchange certificates do.
+    /// Replaces a file by a rename, as certificate rotation tools do.
     static void write(Path file, String type, byte[] der) throws IOException {
         replace(file, new Pem(type, der).text());
     }

@@ -74,7 +74,7 @@ class JwtTokenProviderTest {
         assertThat(tokens.read(second)).isNull();
     }
 
-    /// Go's claims: what a member of etcd 3.3 signs.
+    /// These are the claims that etcd 3.3 signs.
     @Test
     void aTokenOfEtcdIsRead() throws Exception {
         assertThat(tokens.read(signed("{\"revision\":8,\"username\":\"root\"}")))
@@ -115,7 +115,7 @@ class JwtTokenProviderTest {
         var claims = "{\"username\":\"root\",\"revision\":8}";
         var none = base64("{\"alg\":\"none\"}") + "." + base64(claims) + ".";
         assertThat(tokens.read(none)).isNull();
-        var secret = publicKey.getEncoded(); // known to all, and so the favourite secret of forgers
+        var secret = publicKey.getEncoded(); // public, so an algorithm-confusion attack uses it
         var mac = new JWSObject(new JWSHeader(JWSAlgorithm.HS256), new Payload(claims));
         mac.sign(new MACSigner(secret));
         assertThat(tokens.read(mac.serialize())).isNull();

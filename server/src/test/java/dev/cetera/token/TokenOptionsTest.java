@@ -56,7 +56,7 @@ class TokenOptionsTest {
         }
     }
 
-    /// By a member with the same keys: RS256, RS384, PS256 with its long salt, and so on.
+    /// The tokens come from a member with the same keys: RS256, RS384, PS256 with its long salt, and others.
     @Test
     void tokensThatEtcd33IssuedAreRead() throws Exception {
         var issued = Files.readAllLines(Path.of(file("issued-by-etcd-3.3.27.txt")));

@@ -6,7 +6,7 @@ import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
 class MemberConfigTest {
-    /// And not a snapshot after every batch.
+    /// Zero must not mean a snapshot after every batch.
     @Test
     void aSnapshotCountOfZeroIsTheDefault() {
         assertThat(Settings.DEFAULTS.withSnapshotCount(0).config().snapshotCount())

@@ -34,7 +34,7 @@ final class CompactorTest {
         return asked;
     }
 
-    /// What is asked for in so many ticks, each done at once.
+    /// Returns the compactions that become due in `count` ticks. Each succeeds at once.
     private List<Asked> all(Compactor compactor, int count) {
         var all = new ArrayList<Asked>();
         for (int i = 0; i < count; i++) {
@@ -55,7 +55,8 @@ final class CompactorTest {
 
     @Test
     void aShortPeriodIsKeptAndLooksBackAboutOnePeriod() {
-        // Noted every 0.5 s; the first compaction after 5 s goes to the start, the others a period and a note back.
+        // Samples are 0.5 s apart. The first compaction, after 5 s, is to revision 1; later ones go back one period and
+        // one sample.
         assertThat(all(periodic("SECONDS", 5), 201))
                 .containsExactly(new Asked(50, 1), new Asked(100, 46), new Asked(150, 96), new Asked(200, 146));
     }
@@ -77,7 +78,7 @@ final class CompactorTest {
         for (int i = 0; i < 73; i++) {
             assertThat(tick(compactor, Role.PASSIVE)).isZero();
         }
-        // At the next note after it has begun to lead.
+        // It compacts at the first sample after it becomes the leader.
         assertThat(all(compactor, 10)).containsExactly(new Asked(75, 21));
     }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class V2KeyExpiryTest {
     private static final String LOCK = "/1/lock";
 
-    /// As a Go member passes it on for a client of the v2 API.
+    /// Proposes a key with a TTL, as a Go member does for a v2 client.
     private static void lock(InMemoryCluster cluster, long endUnixNanos) throws Exception {
         var leader = cluster.leader().engine();
         var request = V2Store.request(7, "PUT")

@@ -89,14 +89,14 @@ class HttpPeerClientTest {
         throw new AssertionError("it was answered");
     }
 
-    /// A server that answers each request as told, by its first line.
+    /// Starts a server that maps each request head to a raw response.
     private Fake fake(Function<String, String> answers) throws IOException {
         var fake = new Fake(answers);
         open.add(fake);
         return fake;
     }
 
-    /// An address where nobody listens.
+    /// Returns the URL of a closed port.
     private static String nobody() throws IOException {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return "http://127.0.0.1:" + socket.getLocalPort();
@@ -112,7 +112,7 @@ class HttpPeerClientTest {
                 + "Content-Length: " + body.length() + "\r\n\r\n" + body;
     }
 
-    // ---- our own pages ----
+    // Cetera's endpoints
 
     @Test
     void versionsAreAsked() throws Exception {
@@ -174,7 +174,7 @@ class HttpPeerClientTest {
         assertThat(failure(calls.hashKv(member, 99)).refusal()).isEqualTo(Refusal.FUTURE_REVISION);
     }
 
-    // ---- connections ----
+    // Connections
 
     @Test
     void oneConnectionCarriesOneQuestionAfterTheOther() throws Exception {
@@ -251,7 +251,7 @@ class HttpPeerClientTest {
                 .isZero();
     }
 
-    /// Asks at hosts that have these addresses, whatever their name is.
+    /// Returns a client that resolves every host name to these addresses.
     private HttpPeerClient callsTo(String... addresses) {
         var found = Stream.of(addresses).map(InetAddress::ofLiteral).toArray(InetAddress[]::new);
         var named = new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1, _ -> found);
@@ -283,7 +283,7 @@ class HttpPeerClientTest {
         }
     }
 
-    // ---- failures ----
+    // Failures
 
     @Test
     void whoIsNotThereIsNamedAsGoNamesIt() throws Exception {
@@ -362,7 +362,7 @@ class HttpPeerClientTest {
         Await.await("they are closed", Duration.ofSeconds(10), () -> silent.ended.size() == silent.connections.size());
     }
 
-    /// Netty tells of it on a thread that has no part in the pool.
+    /// Netty reports this failure on a thread that must not touch the pool.
     @Test
     void thatNoSocketCanBeMadeIsTakenInOnTheEventLoop() throws Exception {
         try (var without = UnopenableChannel.transport();
@@ -379,7 +379,7 @@ class HttpPeerClientTest {
                     TimeUnit.SECONDS.toNanos(5));
             var loop = without.members().next();
             var onLoop = new CompletableFuture<Boolean>();
-            // Asked from there, it can't fail before somebody listens.
+            // Sent from the event loop, the request cannot fail before the listener is attached.
             loop.execute(() -> {
                 var _ = http.ask(call).whenComplete((_, _) -> onLoop.complete(loop.inEventLoop()));
             });
@@ -398,9 +398,9 @@ class HttpPeerClientTest {
         assertThat(failure(calls.hashKv(at(silent.url), 1))).isNotNull();
     }
 
-    // ---- the way to a hash ----
+    // HashKV protocol fallback
 
-    /// A member that knows nothing of the page.
+    /// Starts a member without the `/members/hashkv` endpoint.
     private PeerServer older() throws Exception {
         var older = new PeerServer(
                 MuxListener.StartupPolicy.REFUSE,
@@ -451,7 +451,7 @@ class HttpPeerClientTest {
                 .doesNotContainIgnoringCase("x-etcd-cluster-id");
     }
 
-    /// Says 404 to the page of hashes, as members before 3.4.4 do.
+    /// Makes `/members/hashkv` respond with 404, as etcd does before 3.4.4.
     private static final class WithoutHashPage extends ChannelInboundHandlerAdapter {
         private final List<String> asked;
 
@@ -469,7 +469,7 @@ class HttpPeerClientTest {
         }
     }
 
-    /// A server of few words. Each connection has a thread.
+    /// A minimal HTTP server with one thread per connection.
     private static final class Fake implements AutoCloseable {
         final ServerSocket listening = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
         final String url = "http://127.0.0.1:" + listening.getLocalPort();
@@ -519,7 +519,7 @@ class HttpPeerClientTest {
                     }
                 }
             } catch (IOException broken) {
-                assert !connections.isEmpty(); // the other side has had enough; that is what tests look at
+                assert !connections.isEmpty(); // the client closed the connection, which the tests check
             } finally {
                 ended.add(socket);
             }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Streams of a member that is played by a socket: cut, silent, senseless.
+/// Tests truncated, idle and malformed streams from a fake peer on a raw socket.
 final class BrokenStreamTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String OK =
@@ -41,7 +41,7 @@ final class BrokenStreamTest {
     private ServerSocket port;
     private TestMember one;
 
-    /// What the played member does with a connection whose request has been read.
+    /// How the fake peer handles a connection after reading its request.
     @FunctionalInterface
     private interface Behaviour {
         void serve(Socket socket, String request) throws IOException;
@@ -94,7 +94,7 @@ final class BrokenStreamTest {
             }
             behaviour.serve(socket, request.toString());
         } catch (IOException closed) {
-            // By the other side, which is what is tested.
+            // The member closed the connection, which the tests expect.
         }
     }
 

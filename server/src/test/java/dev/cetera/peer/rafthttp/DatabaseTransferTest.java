@@ -54,7 +54,7 @@ final class DatabaseTransferTest {
         return new Message.InstallSnapshot(to, 1, 3, new Snapshot(meta, tree));
     }
 
-    /// Bytes in memory that say how long they are, truly or not.
+    /// An in-memory source whose declared size may be wrong.
     private static class Bytes implements SnapshotSource {
         private final ByteBuffer bytes;
         private final long size;

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A member that only remembers what came in.
+/// A receiver that records its input.
 final class FakeRaftReceiver implements RaftReceiver {
     private final long memberId;
     private final long clusterId;

@@ -30,7 +30,7 @@ final class FramesTest {
     private static final long FOLLOWER = 0x1145ebed5a87d08dL;
     private static final long LEADER = 0x0a658211b07521cdL;
 
-    /// What a leader of etcd 3.3.27 wrote into an append stream.
+    /// An append stream captured from an etcd 3.3.27 leader.
     private static final byte[] CAPTURED = hex("""
             02 0000000000000034
                08 03 10 8da19fd4d5fdfaa211 18 cdc3d4839bc2e0b20a 20 02 28 01 30 03
@@ -56,8 +56,7 @@ final class FramesTest {
         return new Entry(term, index, EntryType.NORMAL, data);
     }
 
-    /// As it came from the leader; the third message of the capture is not the next one after the second, as
-    /// four entries in between were left out of it.
+    /// The last frame is skipped: it does not continue the log, because the capture omits four entries before it.
     @Test
     void theCapturedStreamIsUnderstood() throws MalformedException {
         var read = new ArrayList<Decoded>();
@@ -145,7 +144,7 @@ final class FramesTest {
         }
     }
 
-    /// The buffer for such a one is not kept.
+    /// The reader does not retain a buffer of this size.
     @ParameterizedTest
     @EnumSource(StreamType.class)
     void aMessageOfMoreThanAMebibyteComesOutAsItWentIn(StreamType kind) throws MalformedException {

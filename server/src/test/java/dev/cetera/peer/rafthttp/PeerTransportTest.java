@@ -121,7 +121,7 @@ final class PeerTransportTest {
         await("the second append", SOON, () -> two.inbound.received.size() == 3);
     }
 
-    /// Else the others would take a leader with many clients for one that is gone.
+    /// Otherwise followers would consider a leader with many clients dead.
     @Test
     void messagesArriveHoweverBusyTheEventLoopsOfClientsAre() {
         var one = member(1);
@@ -140,7 +140,7 @@ final class PeerTransportTest {
         var one = member(1);
         var two = member(2);
         one.start(one.asMember(), two.asMember());
-        two.start(two.asMember()); // it has not heard of the other one, and asks it for nothing
+        two.start(two.asMember()); // it does not know member 1, so it opens no stream
         var hello = new Message.Heartbeat(2, 1, 3, 0, Message.NO_CONTEXT);
         one.peers.send(List.of(hello));
         await("posted", SOON, () -> two.inbound.received.size() == 1);

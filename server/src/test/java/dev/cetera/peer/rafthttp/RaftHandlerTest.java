@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What the peer port answers to requests that are made by hand.
+/// Tests the peer port's responses to raw HTTP requests.
 final class RaftHandlerTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String GOOD = lines(
@@ -208,7 +208,7 @@ final class RaftHandlerTest {
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith("\r\n\r\nerror unmarshaling raft message\n");
         for (var refused : List.of(
-                new Message.TimeoutNow(3, 1, 5), // for somebody else
+                new Message.TimeoutNow(3, 1, 5), // for another member
                 new Message.TimeoutNow(2, 9, 5), // from a removed member
                 new Message.InstallSnapshot(2, 1, 5, snapshot()))) {
             assertThat(ask(MessageCodec.encode(refused)))
@@ -243,7 +243,7 @@ final class RaftHandlerTest {
         }
     }
 
-    /// A connection whose socket takes so many bytes at a time.
+    /// A channel whose socket accepts a given number of bytes at a time.
     private static final class Slow extends EmbeddedChannel {
         private int bytesTaken;
 
@@ -289,7 +289,7 @@ final class RaftHandlerTest {
                     .containsIgnoringCase("transfer-encoding: chunked\r\n")
                     .containsIgnoringCase("x-server-version: 3.3.27\r\n")
                     .containsIgnoringCase("x-etcd-cluster-id: 9ae45c0afb30b22d\r\n");
-            for (int i = 0; i < 5; i++) { // longer than a connection may be silent
+            for (int i = 0; i < 5; i++) { // longer than the idle timeout
                 assertThat(socket.getInputStream().readNBytes(6))
                         .containsExactly("1\r\n\0\r\n".getBytes(StandardCharsets.US_ASCII));
             }
@@ -315,7 +315,7 @@ final class RaftHandlerTest {
         }
     }
 
-    // ---- databases ----
+    // Snapshots
 
     private static Snapshot snapshot() {
         return new Snapshot(
@@ -437,7 +437,7 @@ final class RaftHandlerTest {
                     SOON,
                     () -> member.accepted.stream()
                             .anyMatch(channel -> !channel.config().isAutoRead()));
-            // Longer than a connection may be silent: it is this side that does not read.
+            // Longer than the idle timeout, which must not apply while the receiver has paused reading.
             socket.setSoTimeout(3_000);
             org.assertj.core.api.Assertions.assertThatExceptionOfType(SocketTimeoutException.class)
                     .isThrownBy(() -> socket.getInputStream().read());

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members that call each other by TLS.
+/// Tests peer connections over TLS.
 class SecurePeersTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final ServerTls.Rules RULES = new ServerTls.Rules(AllowedNames.ANY, PeerAddress.MUST_BE_NAMED);
@@ -135,7 +135,7 @@ class SecurePeersTest {
                 .isNotNull();
     }
 
-    /// Who may be thousands, and come back at the same moment.
+    /// Thousands of clients may reconnect at the same moment.
     @Test
     void handshakesOfMembersDoNotWaitBehindThoseOfClients() throws Exception {
         var server = server(RULES);

@@ -42,7 +42,7 @@ final class TestMember implements AutoCloseable {
         this(id, eventLoops, port, change, "http", ClientTls.withoutFiles(), _ -> List.of());
     }
 
-    /// @param first what comes before HTTP
+    /// @param first the handlers that precede the HTTP codec
     TestMember(
             long id,
             EventLoops eventLoops,
@@ -94,7 +94,7 @@ final class TestMember implements AutoCloseable {
         return Member.of(id, List.of(url()), "m" + id);
     }
 
-    /// From now on it knows these members, itself among them.
+    /// Sets the membership, which includes this member.
     void know(Member... members) {
         inbound.members(members);
         peers.members(inbound.membership());
@@ -105,7 +105,7 @@ final class TestMember implements AutoCloseable {
         know(members);
     }
 
-    /// The port and the connections go, as when the process is killed.
+    /// Closes the port and the connections, as if the process were killed.
     @Override
     public void close() {
         if (!port.isOpen()) {

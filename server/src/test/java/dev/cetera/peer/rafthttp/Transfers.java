@@ -2,7 +2,7 @@ package dev.cetera.peer.rafthttp;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Counts the databases under way. Shared.
+/// Counts the snapshot transfers in flight. Thread-safe.
 final class Transfers implements TransportMetrics {
     final AtomicInteger sending = new AtomicInteger();
     final AtomicInteger receiving = new AtomicInteger();

@@ -23,7 +23,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Observers in front of a store that knows no leader.
+/// Tests `Observe` against a KV service without a leader.
 final class LeaderObserverTest {
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// On a real member, by the stubs of a client. The tests share it; each has names of its own.
+/// Tests the lock and election services through gRPC stubs. The tests share one member and use distinct names.
 final class LocksAndElectionsTest {
     private static RunningMember member;
 
@@ -90,7 +90,7 @@ final class LocksAndElectionsTest {
         return Status.fromThrowable(failed.getCause());
     }
 
-    /// Tells of the keys that come and go.
+    /// Watches a prefix, and returns a queue of its events.
     private static BlockingQueue<String> watching(String prefix) throws Exception {
         var seen = new LinkedBlockingQueue<String>();
         var requests = WatchGrpc.newStub(member.channel()).watch(new StreamObserver<>() {
@@ -124,7 +124,7 @@ final class LocksAndElectionsTest {
         return name + "/" + Long.toHexString(lease);
     }
 
-    // ---- locks ----
+    // Locks
 
     @Test
     void aLockIsHeldByOneAndPassedOnInOrder() throws Exception {
@@ -219,7 +219,7 @@ final class LocksAndElectionsTest {
         unlock(bytes("nobody/1"));
     }
 
-    // ---- elections ----
+    // Elections
 
     private static ListenableFuture<CampaignResponse> campaign(String name, long lease, String value) {
         return ElectionGrpc.newFutureStub(member.channel())
@@ -277,7 +277,7 @@ final class LocksAndElectionsTest {
         assertThat(leader("office")).isEqualTo("two");
     }
 
-    /// A client for Erlang waits for it, and would not know that it leads.
+    /// An Erlang client waits for `grpc-message`, and would otherwise not learn that it has won.
     @Test
     void whoWinsIsToldSoWithATextThoughAnEmptyOne() throws Exception {
         var end = new CompletableFuture<Status>();

@@ -21,14 +21,14 @@ import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/// Locks in front of a store that answers when it is told to: nothing here waits.
+/// Tests the lock service against a KV service whose responses the test sends, so nothing blocks.
 final class QueueWaiterTest {
     private static final LockRequest REQUEST = LockRequest.newBuilder()
             .setName(ByteString.copyFromUtf8("m"))
             .setLease(7)
             .build();
 
-    /// What is asked of the store and not answered yet.
+    /// The transactions that await a response.
     private final Queue<Asked> asked = new ArrayDeque<>();
 
     private final InProcessChannel locks = new InProcessChannel();
@@ -66,7 +66,7 @@ final class QueueWaiterTest {
                 .build();
     }
 
-    /// That the key was there already.
+    /// Returns the response for a key that already existed.
     private static TxnResponse found(long own, long first) {
         return TxnResponse.newBuilder()
                 .addResponses(createdAt(own))
@@ -74,7 +74,7 @@ final class QueueWaiterTest {
                 .build();
     }
 
-    /// That the key was there already, and has been written at a revision now.
+    /// Returns the response for a key that already existed and was rewritten at a revision.
     private static TxnResponse found(long own, long first, long written) {
         return found(own, first).toBuilder()
                 .setHeader(ResponseHeader.newBuilder().setRevision(written))

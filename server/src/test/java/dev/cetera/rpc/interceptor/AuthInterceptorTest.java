@@ -28,7 +28,7 @@ final class AuthInterceptorTest {
                     RequestParser.BYTES, KVGrpc.getPutMethod().getResponseMarshaller())
             .build();
 
-    /// Its bytes are gone once it is closed, as those of gRPC's messages.
+    /// A message that is unreadable once closed, like those of grpc-java.
     private static final class Fleeting extends ByteArrayInputStream {
         private volatile boolean closed;
 
@@ -48,7 +48,7 @@ final class AuthInterceptorTest {
         }
     }
 
-    /// A call whose event loop brings the message as soon as it is asked for, as far as it gets.
+    /// A call that delivers its message on another thread as soon as it is requested.
     private static final class Prompt extends ServerCall<InputStream, PutResponse> {
         private ServerCall.Listener<InputStream> listener = new ServerCall.Listener<>() {};
 
@@ -85,7 +85,7 @@ final class AuthInterceptorTest {
         }
     }
 
-    /// Asks for a message and reads it.
+    /// Returns a handler that requests one message and reads it.
     private static ServerCallHandler<InputStream, PutResponse> reading(CompletableFuture<String> read) {
         return (call, _) -> {
             call.request(1);
@@ -114,7 +114,7 @@ final class AuthInterceptorTest {
         try (var node = new FakeNode()) {
             var begun = new CompletableFuture<Void>();
             node.linearize(
-                    new Callback<>() { // the node answers one after the other
+                    new Callback<>() { // blocks the node, which responds in order
                         @Override
                         public void done(Long value) {
                             begun.join();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Whom a call names, by its token or by its client's certificate.
+/// Tests how a token or a client certificate identifies the caller.
 class CallCredentialTest {
     private static final class Call extends ServerCall<String, String> {
         private final Attributes attributes;
@@ -113,7 +113,7 @@ class CallCredentialTest {
                 .isEqualTo(CallCredential.NOTHING);
     }
 
-    /// As Go reads them, in the order of the certificate.
+    /// As in Go, the last one in certificate order wins.
     @Test
     void ofSeveralCommonNamesTheLastNamesTheClient(@TempDir Path directory) {
         var signed = new TestAuthority(directory, "ca").sign("several", Wish.of("first,CN=second"));
@@ -121,7 +121,7 @@ class CallCredentialTest {
                 .isEqualTo(new CallCredential(null, "second"));
     }
 
-    /// CVE-2018-16886: whoever came through the gateway was taken for whom the gateway's certificate names.
+    /// CVE-2018-16886: a gateway client was authenticated as the user in the gateway's certificate.
     @Test
     void cve2018_16886TheGatewaysCertificateNamesNobody() throws Exception {
         var call = new Call(rootCertificate());

@@ -62,7 +62,7 @@ final class MaintenanceAndLeaseTest {
         server.close();
     }
 
-    /// The answers of one keep-alive stream, and how it ended.
+    /// Records the responses and the status of one keep-alive stream.
     private static final class KeepAlives implements StreamObserver<LeaseKeepAliveResponse> {
         private final List<Long> ids = new ArrayList<>();
         private final List<Long> ttls = new ArrayList<>();
@@ -127,7 +127,7 @@ final class MaintenanceAndLeaseTest {
         stream.onMessage(new ByteArrayInputStream(keepAlive(lease).toByteArray()));
     }
 
-    /// The last leases of many would end while the first renewal is waited for.
+    /// Otherwise later leases could expire while the first renewal is pending.
     @Test
     void theLeasesOfAStreamAreRenewedSideBySide() throws Exception {
         var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
@@ -148,7 +148,7 @@ final class MaintenanceAndLeaseTest {
         assertThat(call.code()).isEqualTo(Status.Code.PERMISSION_DENIED);
     }
 
-    /// Clients repeat what is not answered soon, all the more when the member has too much to do.
+    /// Clients repeat requests that get no prompt response, especially when the member is overloaded.
     @Test
     void aRepeatedKeepAliveWaitsForTheOneBefore() throws Exception {
         var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
@@ -166,7 +166,7 @@ final class MaintenanceAndLeaseTest {
         assertThat(call.code()).isEqualTo(Status.Code.OK);
     }
 
-    /// Its lease would end here; another member may know a leader.
+    /// The lease would expire here, while another member may know a leader.
     @Test
     void aKeepAliveStreamThatNeedsALeaderEndsWithoutOne() throws Exception {
         var needing = new Metadata();

@@ -103,7 +103,7 @@ class RangeStreamTest {
         call.start(new ClientCall.Listener<>() {}, new Metadata());
         call.sendMessage(ALL);
         call.halfClose();
-        // By the same connection: what was sent of the list before has arrived by then.
+        // The puts share the connection, so all chunks sent earlier have arrived when they return.
         for (int i = 0; i < 20; i++) {
             var put = PutRequest.newBuilder().setKey(EVERYTHING).build();
             assertThat(KVGrpc.newBlockingStub(server.channel()).put(put).hasHeader())

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// What clients that don't read make a member hold.
+/// Tests the memory and snapshots that a member holds for clients that do not read.
 final class SlowReadersTest {
     private static final RpcLimits HURRIED = new RpcLimits(128, 1 << 20, 50, RpcLimits.UNREAD_BYTES);
 
@@ -91,14 +91,14 @@ final class SlowReadersTest {
             listener =
                     call.ask(stream, LeaseKeepAliveRequest.newBuilder().setID(7).build());
         }
-        assertThat(call.sent).hasSize(1); // the node has answered, or it would not be closed
+        assertThat(call.sent).hasSize(1); // closing the node waits for its response
         assertThat(call.requested).hasValue(KeepAliveStream.AT_ONCE);
         call.ready = true;
         listener.onReady();
         assertThat(call.requested).hasValue(KeepAliveStream.AT_ONCE + 1);
     }
 
-    /// Keeps account of what gRPC holds, and lets every call begin, or none.
+    /// Counts the bytes that grpc-java buffers, and starts either all calls or none.
     private static final class Account implements ChunkedResponseSink {
         final AtomicLong unsent = new AtomicLong();
         final List<ScheduledCall> waiting = new ArrayList<>();
@@ -157,7 +157,7 @@ final class SlowReadersTest {
         assertCounted(large, large.getSerializedSize());
     }
 
-    /// Parsed, it could take many times as much as it is counted for.
+    /// Once parsed, it could take many times the memory that is counted for it.
     @Test
     void aRequestIsNotParsedWhileItsCallWaits() throws Exception {
         var outlet = new Account();

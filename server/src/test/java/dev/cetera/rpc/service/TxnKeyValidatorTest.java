@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class TxnKeyValidatorTest {
     private static final int BLOCKS = 5;
 
-    /// Of two bytes (a, b) the hash is that of (a + 1, b - 31): all these keys have the same.
+    /// The bytes (a, b) hash like (a + 1, b - 31), so all these keys collide.
     private static ByteString key(int number) {
         var key = new byte[2 * BLOCKS];
         int rest = number;

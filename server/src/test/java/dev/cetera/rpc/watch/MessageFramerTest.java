@@ -24,13 +24,13 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// What the watchers of one key are sent.
+/// Tests which bytes the watchers of one key share.
 class MessageFramerTest {
     private static final byte[] ALL = {0};
 
     private final WatchTestHistory past = new WatchTestHistory();
 
-    /// A client that keeps what it is sent.
+    /// A client that records its responses.
     private static final class Client implements WatchSink {
         final List<Response> responses = new ArrayList<>();
 
@@ -82,7 +82,7 @@ class MessageFramerTest {
         }
     }
 
-    /// Two who watch everything.
+    /// Dispatches the changes to two clients that watch all keys.
     private List<Client> told(Changes changes) throws IOException {
         var ring = new EventRing(changes.revision() - 1);
         var hub = new WatchHub(ring, past, WatchLimits.DEFAULTS, new WatchCounters());
@@ -95,7 +95,7 @@ class MessageFramerTest {
         return clients;
     }
 
-    /// Bytes that belong to one of them alone.
+    /// Returns the number of bytes in the first frames that the second do not share.
     private static int own(DirectConnection.Frames one, DirectConnection.Frames other) {
         Set<byte[]> shared = Collections.newSetFromMap(new IdentityHashMap<>());
         shared.addAll(other.before());

@@ -30,10 +30,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class WatchSenderTest {
-    /// Keeps how many messages it was passed at once.
+    /// Records the number of messages in each batch.
     private static final class Connection implements DirectConnection {
         final List<Integer> passed = new ArrayList<>();
-        /// Of what the client has not read.
+        /// The completion callbacks of the batches that the client has not read.
         final List<Runnable> unread = new ArrayList<>();
 
         boolean isRead = true;
@@ -111,7 +111,7 @@ final class WatchSenderTest {
         }
     }
 
-    /// Each costs several times its bytes until it has left.
+    /// Each costs several times its size until it is written.
     @Test
     void ofSmallAnswersFewAreOnTheirWayToAClientThatDoesNotRead() throws Exception {
         try (var member = WatchTestServer.start()) {
@@ -135,7 +135,7 @@ final class WatchSenderTest {
         }
     }
 
-    /// A caller within the member, as the gateway is.
+    /// An in-process caller, like the gateway.
     private static final class Caller extends ClientCall.Listener<WatchResponse> {
         private final WatchDispatcher turns;
         private final ClientCall<WatchRequest, WatchResponse> call;
@@ -181,7 +181,7 @@ final class WatchSenderTest {
         }
     }
 
-    /// Each page is made for all watches that are behind.
+    /// Each history page serves all unsynced watchers.
     @Test
     void whoTakesOneMessageAtATimeNeedsFewPagesForManyWatches() throws Exception {
         int watches = 1_000;

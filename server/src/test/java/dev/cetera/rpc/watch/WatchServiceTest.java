@@ -113,7 +113,7 @@ class WatchServiceTest {
         }
     }
 
-    /// The loop comes to rest between two puts. With ticks it would find by the next one what it was not woken for.
+    /// The loop parks between two puts. Ticks are off, because they would hide a missed wakeup.
     @Test
     void noRevisionIsSleptOver() throws Exception {
         try (var server = WatchTestServer.startWithoutTicks()) {
@@ -443,7 +443,7 @@ class WatchServiceTest {
         }
     }
 
-    /// A client that cancels all its watches may wait for as many answers.
+    /// A client that cancels all its watches may wait for one response per watch.
     @Test
     void aWatchThatACompactionHasEndedIsCancelledAllTheSame() throws Exception {
         try (var server = WatchTestServer.startWithPast(9)) {
@@ -518,7 +518,7 @@ class WatchServiceTest {
         }
     }
 
-    /// Clients of a leader that has stopped come while the others elect the next one. No time passes here.
+    /// Clients of a stopped leader reconnect during the election. The clock does not advance in this test.
     @Test
     void aCallThatNeedsALeaderMayComeDuringAnElection() throws Exception {
         try (var server = WatchTestServer.startWithoutTicks()) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clients that do not read, or are far behind, are a burden to nobody.
+/// Clients that do not read, or are far behind, must not slow other clients.
 class WatchStallTest {
     private static final int LARGE_KEYS = 400;
 
@@ -60,7 +60,7 @@ class WatchStallTest {
         }
     }
 
-    /// The value is more than the client's window ever has room for.
+    /// The value exceeds the client's flow-control window.
     @Test
     void aClientThatReadsNothingOfMuchIsCutOffAndMayWatchAgain() throws Exception {
         try (var server = WatchTestServer.startImpatient()) {
@@ -87,7 +87,7 @@ class WatchStallTest {
         }
     }
 
-    /// There is room for all of it in the client's window, but the client is as one that was stopped.
+    /// The value fits the flow-control window, but the client stops reading its socket, like a paused process.
     @Test
     void whoseConnectionTakesNothingIsLetGoWithIt() throws Exception {
         var goesOn = new CountDownLatch(1);
@@ -220,7 +220,7 @@ class WatchStallTest {
         }
     }
 
-    /// A progress request is answered when no watcher of the stream is behind any more.
+    /// A progress request gets its response once all watchers of the stream are synced.
     private static void assertInStep(WatchTestClient client) throws InterruptedException {
         client.progress();
         assertThat(client.next().getWatchId()).isEqualTo(-1);

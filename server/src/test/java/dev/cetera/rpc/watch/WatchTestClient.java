@@ -52,12 +52,12 @@ final class WatchTestClient {
         }
     }
 
-    /// Takes one more message.
+    /// Requests one more message.
     void read() {
         call.request(1);
     }
 
-    /// From now on takes all messages as they come.
+    /// Requests all further messages as they arrive.
     void readOn() {
         reading = Reading.AT_ONCE;
         call.request(1);

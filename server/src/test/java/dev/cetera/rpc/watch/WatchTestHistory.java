@@ -135,7 +135,7 @@ final class WatchTestHistory implements HistorySource {
         }
     }
 
-    /// As if it could be the next one at any time: everything is read.
+    /// Skips no revision, so that all history is read.
     @Override
     public long firstChange(KeyRange range, long fromRevision, int mostKeys) {
         return fromRevision;

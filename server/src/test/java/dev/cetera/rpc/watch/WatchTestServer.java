@@ -28,7 +28,7 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
     static final long MEMBER = 0xbeef_0000_0000_0002L;
     static final long TERM = 7;
 
-    /// Its first tick is an hour away, and always will be: what it rests over is not found by chance.
+    /// A clock that keeps the first tick an hour away, so that no tick hides a missed wakeup.
     private static final class NoTicks implements TimeSource {
         private static final long HOUR = 3_600_000_000_000L;
 
@@ -73,7 +73,7 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         server = new TestServer(
                 times, List.of(new WatchService(loop.turns(), rpcLimits, RequestInterceptor.NONE).definition()));
         channel = NettyChannelBuilder.forAddress(server.address())
-                // Left to itself, a client's window grows with the line's speed.
+                // By default the client's window grows with the bandwidth.
                 .flowControlWindow(1 << 20)
                 .usePlaintext()
                 .directExecutor()
