@@ -64,7 +64,7 @@ public final class Lab {
         });
         line.setExecutionExceptionHandler((error, command, _) -> {
             var err = command.getErr();
-            err.println("the laboratory can't go on: " + error);
+            err.println("the lab failed: " + error);
             if (!(error instanceof IOException)) {
                 error.printStackTrace(err);
             }

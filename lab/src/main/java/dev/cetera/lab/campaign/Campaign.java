@@ -49,8 +49,8 @@ public final class Campaign {
                 roundStats = Round.run(settings, seed, directory, log, line -> roundStatus = line);
             } catch (AssertionError failure) {
                 throw new AssertionError(
-                        "round " + (i + 1) + " has failed: " + failure.getMessage() + "\nwhat shows it is in "
-                                + directory + "; to try it again: " + settings.again(seed),
+                        "round " + (i + 1) + " failed: " + failure.getMessage() + "\nthe evidence is in "
+                                + directory + "; to reproduce: " + settings.again(seed),
                         failure);
             }
             campaignStats = campaignStats.plus(roundStats);

@@ -124,12 +124,12 @@ public final class CampaignCommand implements Callable<Integer> {
         if (SmallDisk.possible(directory)) {
             capabilities.add(Settings.Capability.DISKS);
         } else {
-            progress.println("left out: full disks (this process must not mount file systems)");
+            progress.println("disabled: full disks (this process cannot mount file systems)");
         }
         if (!server.equals("cetera")) {
-            progress.println("left out: clocks that are set (only a JVM can be lied to)");
+            progress.println("disabled: clock steps (libfaketime works only for Cetera)");
         } else if (FakeTimeClock.library() == null) {
-            progress.println("left out: clocks that are set (libfaketime is not installed; Debian has it as faketime)");
+            progress.println("disabled: clock steps (libfaketime is not installed; Debian has it as faketime)");
         } else {
             capabilities.add(Settings.Capability.CLOCKS);
         }

@@ -21,7 +21,7 @@ final class ClockFaults {
     }
 
     List<Fault> all() {
-        return clocks.isEmpty() ? List.of() : List.of(new Fault("clock set", 12, this::set));
+        return clocks.isEmpty() ? List.of() : List.of(new Fault("clock step", 12, this::set));
     }
 
     private void set() throws IOException, InterruptedException {
@@ -32,7 +32,7 @@ final class ClockFaults {
         }
         int maxSeconds = faultCluster.random().nextBoolean() ? 30 : SECONDS_PER_DAY;
         int seconds = faultCluster.random().nextInt(2 * maxSeconds) - maxSeconds;
-        faultCluster.note("the clock of " + victim.name() + " is set to " + seconds + " s from the right time");
+        faultCluster.note("the clock of " + victim.name() + " is set to " + seconds + " s from real time");
         fakeTimeClock.set(seconds);
         faultCluster.sleepUpTo(2000);
     }

@@ -37,7 +37,7 @@ final class DiskFaults {
                 new ArrayList<>(disks.keySet()).get(faultCluster.random().nextInt(disks.size()));
         SmallDisk disk = disks.get(victim);
         if (disk == null) {
-            throw new IllegalStateException("no disk of " + victim.name());
+            throw new IllegalStateException("no small disk for " + victim.name());
         }
         faultCluster.note("the disk of " + victim.name() + " is full");
         faultCluster.excuse(victim);
@@ -55,7 +55,7 @@ final class DiskFaults {
             disk.free();
         }
         boolean ended = !victim.alive();
-        faultCluster.note("space again for " + victim.name() + (ended ? ", which has ended" : ""));
+        faultCluster.note("freed disk space of " + victim.name() + (ended ? ", which has exited" : ""));
         // Allow an exit again: a restart clears the allowance, and the disk error may still stop the member shortly.
         faultCluster.excuse(victim);
         if (!ended && faultCluster.random().nextBoolean()) {
@@ -73,7 +73,7 @@ final class DiskFaults {
                 disarm(faultCluster.cluster().direct(member));
                 return;
             } catch (StatusRuntimeException unavailable) {
-                faultCluster.note("alarms could not be seen to at " + member.name() + ": "
+                faultCluster.note("cannot disarm alarms through " + member.name() + ": "
                         + unavailable.getStatus().getCode());
             }
         }

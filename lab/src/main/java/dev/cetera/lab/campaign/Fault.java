@@ -22,6 +22,6 @@ record Fault(String name, int share, Action deed) {
                 return fault;
             }
         }
-        throw new IllegalStateException("the shares have changed");
+        throw new IllegalStateException("the weights have changed");
     }
 }

@@ -149,7 +149,7 @@ final class FaultCluster {
     private Program program(Member member) {
         Program program = programs.get(member);
         if (program == null) {
-            throw new IllegalArgumentException(member.name() + " is not of this cluster");
+            throw new IllegalArgumentException(member.name() + " is not in this cluster");
         }
         return program;
     }

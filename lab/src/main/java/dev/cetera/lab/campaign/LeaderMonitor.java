@@ -42,7 +42,7 @@ final class LeaderMonitor implements AutoCloseable {
 
     private LeaderMonitor(List<Member> members) {
         members.forEach(member -> this.members.put(member, new RawConnection(member)));
-        this.thread = Thread.ofPlatform().name("watchman").daemon().unstarted(this::run);
+        this.thread = Thread.ofPlatform().name("leader-monitor").daemon().unstarted(this::run);
     }
 
     static LeaderMonitor over(List<Member> members) {

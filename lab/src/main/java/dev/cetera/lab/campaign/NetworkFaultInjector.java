@@ -26,7 +26,7 @@ final class NetworkFaultInjector implements AutoCloseable {
         List<String> names =
                 faultCluster.cluster().members().stream().map(Member::name).toList();
         this.faults = new NetworkFaults(faultCluster.network(), eventLog, names, random, electionMillis).all();
-        this.thread = Thread.ofPlatform().name("weather").daemon().unstarted(this::run);
+        this.thread = Thread.ofPlatform().name("network-faults").daemon().unstarted(this::run);
         thread.start();
     }
 
@@ -65,7 +65,7 @@ final class NetworkFaultInjector implements AutoCloseable {
         }
         faultCluster.network().heal();
         if (failure != null) {
-            throw new IllegalStateException("no weather", failure);
+            throw new IllegalStateException("network fault injection failed", failure);
         }
     }
 }

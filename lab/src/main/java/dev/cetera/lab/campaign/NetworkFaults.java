@@ -34,16 +34,16 @@ final class NetworkFaults {
 
     List<Fault> all() {
         var faults = new ArrayList<Fault>();
-        faults.add(new Fault("answers lost", 10, this::dropResponses));
-        faults.add(new Fault("clients cut off", 4, this::disconnectClients));
-        faults.add(new Fault("clients far away", 4, this::delayClients));
+        faults.add(new Fault("responses dropped", 10, this::dropResponses));
+        faults.add(new Fault("clients disconnected", 4, this::disconnectClients));
+        faults.add(new Fault("client latency", 4, this::delayClients));
         if (members.size() > 1) {
-            faults.add(new Fault("one alone", 10, this::isolateMember));
-            faults.add(new Fault("two parted", 8, this::partitionPair));
-            faults.add(new Fault("one way between two", 10, this::partitionOneWay));
-            faults.add(new Fault("one deaf", 5, this::blockInbound));
-            faults.add(new Fault("one mute", 5, this::blockOutbound));
-            faults.add(new Fault("delays", 8, this::delayPeers));
+            faults.add(new Fault("one isolated", 10, this::isolateMember));
+            faults.add(new Fault("two partitioned", 8, this::partitionPair));
+            faults.add(new Fault("one-way partition", 10, this::partitionOneWay));
+            faults.add(new Fault("inbound blocked", 5, this::blockInbound));
+            faults.add(new Fault("outbound blocked", 5, this::blockOutbound));
+            faults.add(new Fault("peer latency", 8, this::delayPeers));
             faults.add(new Fault("throttled", 5, this::throttle));
             faults.add(new Fault("connections reset", 6, this::resetConnections));
         }
@@ -55,7 +55,7 @@ final class NetworkFaults {
 
     private void dropResponses() throws InterruptedException {
         String member = randomMember();
-        eventLog.note("answers of " + member + " to clients are lost");
+        eventLog.note("responses of " + member + " to clients are dropped");
         network.set(member, CLIENTS, Conditions.SILENT);
         sleepUpTo(3000);
         // The requests have arrived; the reset discards their responses.
@@ -66,7 +66,7 @@ final class NetworkFaults {
     private void disconnectClients() throws InterruptedException {
         String member = randomMember();
         applyTemporarily(
-                "clients are cut off from " + member, bothDirections(CLIENTS, member), Conditions.REFUSED, 3000);
+                "clients cannot reach " + member, bothDirections(CLIENTS, member), Conditions.REFUSED, 3000);
     }
 
     private void delayClients() throws InterruptedException {
@@ -74,25 +74,25 @@ final class NetworkFaults {
         for (String member : members) {
             links.addAll(bothDirections(CLIENTS, member));
         }
-        applyTemporarily("clients are far away", links, delay(300), 3000);
+        applyTemporarily("client traffic is delayed", links, delay(300), 3000);
     }
 
     private void isolateMember() throws InterruptedException {
         String member = randomMember();
-        applyTemporarily(member + " is alone", linksAround(List.of(member)), silentOrRefused(), 6 * electionMillis);
+        applyTemporarily(member + " is isolated", linksAround(List.of(member)), silentOrRefused(), 6 * electionMillis);
     }
 
     private void splitInTwo() throws InterruptedException {
         var all = new ArrayList<>(members);
         Collections.shuffle(all, random);
         List<String> part = all.subList(0, 2);
-        applyTemporarily(part + " are parted from the rest", linksAround(part), silentOrRefused(), 6 * electionMillis);
+        applyTemporarily(part + " are partitioned off", linksAround(part), silentOrRefused(), 6 * electionMillis);
     }
 
     private void partitionPair() throws InterruptedException {
         DirectedLink pair = randomLink();
         applyTemporarily(
-                pair.from + " and " + pair.to + " are parted",
+                pair.from + " and " + pair.to + " are partitioned",
                 bothDirections(pair.from, pair.to),
                 silentOrRefused(),
                 6 * electionMillis);
@@ -101,7 +101,7 @@ final class NetworkFaults {
     private void partitionOneWay() throws InterruptedException {
         DirectedLink directedLink = randomLink();
         applyTemporarily(
-                "nothing gets from " + directedLink.from + " to " + directedLink.to,
+                "traffic is blocked from " + directedLink.from + " to " + directedLink.to,
                 List.of(directedLink),
                 Conditions.SILENT,
                 6 * electionMillis);
@@ -112,7 +112,7 @@ final class NetworkFaults {
         List<DirectedLink> links = linksAround(List.of(member)).stream()
                 .filter(directedLink -> directedLink.to.equals(member))
                 .toList();
-        applyTemporarily(member + " is deaf", links, Conditions.SILENT, 6 * electionMillis);
+        applyTemporarily(member + " cannot receive", links, Conditions.SILENT, 6 * electionMillis);
     }
 
     private void blockOutbound() throws InterruptedException {
@@ -120,7 +120,7 @@ final class NetworkFaults {
         List<DirectedLink> links = linksAround(List.of(member)).stream()
                 .filter(directedLink -> directedLink.from.equals(member))
                 .toList();
-        applyTemporarily(member + " is mute", links, Conditions.SILENT, 6 * electionMillis);
+        applyTemporarily(member + " cannot send", links, Conditions.SILENT, 6 * electionMillis);
     }
 
     private void delayPeers() throws InterruptedException {
@@ -129,7 +129,7 @@ final class NetworkFaults {
             links.addAll(linksAround(List.of(member)));
         }
         // A round trip takes up to half an election timeout, so elections occur and sometimes succeed.
-        applyTemporarily("messages take long", links, delay(electionMillis / 4), 6 * electionMillis);
+        applyTemporarily("peer traffic is delayed", links, delay(electionMillis / 4), 6 * electionMillis);
     }
 
     private void throttle() throws InterruptedException {
@@ -165,7 +165,7 @@ final class NetworkFaults {
             links.forEach(directedLink -> network.reset(directedLink.from, directedLink.to));
         }
         links.forEach(directedLink -> network.set(directedLink.from, directedLink.to, Conditions.FAIR));
-        eventLog.note("no longer: " + description);
+        eventLog.note("healed: " + description);
     }
 
     private void sleepUpTo(int maxMillis) throws InterruptedException {

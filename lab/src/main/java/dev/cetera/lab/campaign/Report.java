@@ -31,7 +31,7 @@ final class Report {
                 Locale.ROOT,
                 "%nelections: %s%nno write for more than an election timeout: %s%n"
                         + "watches: %,d events over %,d streams; snapshots to members: %,d; databases compared: %,d%n"
-                        + "%d %s: all promises kept%s%n",
+                        + "%d %s: no violations%s%n",
                 distribution(campaignStats.elections()),
                 distribution(campaignStats.outages()),
                 campaignStats.events(),
@@ -42,7 +42,7 @@ final class Report {
                 campaignStats.rounds() == 1 ? "round" : "rounds",
                 campaignStats.undecided() == 0
                         ? ""
-                        : "; " + campaignStats.undecided() + " too tangled to be judged in full"));
+                        : "; " + campaignStats.undecided() + " too complex to check completely"));
         return text.toString();
     }
 
@@ -56,8 +56,8 @@ final class Report {
             return "none";
         }
         List<Duration> sorted = values.stream().sorted().toList();
-        return sorted.size() + ", least " + text(sorted.getFirst()) + ", half " + text(sorted.get(sorted.size() / 2))
-                + ", 90 % " + text(sorted.get((sorted.size() * 9 - 1) / 10)) + ", most " + text(sorted.getLast());
+        return sorted.size() + ", min " + text(sorted.getFirst()) + ", p50 " + text(sorted.get(sorted.size() / 2))
+                + ", p90 " + text(sorted.get((sorted.size() * 9 - 1) / 10)) + ", max " + text(sorted.getLast());
     }
 
     private static String text(Duration duration) {

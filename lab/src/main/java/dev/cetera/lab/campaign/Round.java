@@ -94,7 +94,7 @@ final class Round {
         } catch (IOException | RuntimeException | Error failure) {
             awaitEndAfterCtrlC();
             round.eventLog.note(failure.toString());
-            round.eventLog.note("to try it again: " + settings.again(seed));
+            round.eventLog.note("to reproduce: " + settings.again(seed));
             round.keepEvidence(failure);
             throw failure instanceof AssertionError assertion
                     ? assertion
@@ -123,7 +123,7 @@ final class Round {
                 disk.keep();
             }
         } catch (IOException e) {
-            eventLog.note("not all that shows it could be kept: " + e);
+            eventLog.note("cannot save all evidence: " + e);
         }
     }
 
@@ -266,7 +266,7 @@ final class Round {
 
     /// Restarts the members that are down, waits until all are healthy and disarms any alarms.
     private void heal(FaultCluster faultCluster) throws IOException, InterruptedException {
-        eventLog.note("all is well again");
+        eventLog.note("all faults have ended");
         faultCluster.revive();
         Cluster cluster = faultCluster.cluster();
         for (Member member : cluster.members()) {
@@ -295,7 +295,7 @@ final class Round {
         // others.
         var settled = new ArrayList<History>();
         Await.await(
-                "every watch runs and has been told of everything",
+                "every watch is active and has received all events",
                 Cluster.PATIENCE,
                 () -> settled.addAll(scheduler.call(() -> workload.isSettled()
                         ? List.of(workload.history(true, settings.members()))
@@ -319,7 +319,7 @@ final class Round {
         });
         for (Member member : cluster.members()) {
             cluster.eventually(
-                    member.name() + " has come to revision " + last,
+                    member.name() + " has reached revision " + last,
                     () -> cluster.status(member).getHeader().getRevision() >= last.get());
         }
         TimeUnit.MILLISECONDS.sleep(COMMIT_MILLIS);

@@ -43,7 +43,7 @@ final class SnapshotFaults {
                 : List.of(
                         new Fault("receiver of a snapshot killed", 6, () -> lag(this::killReceiver)),
                         new Fault("sender of a snapshot killed", 3, () -> lag(this::killSender)),
-                        new Fault("snapshot broken off", 5, () -> lag(receiver -> {})));
+                        new Fault("snapshot interrupted", 5, () -> lag(receiver -> {})));
     }
 
     private interface FollowUp {
@@ -55,7 +55,7 @@ final class SnapshotFaults {
         faultCluster.networkLock().lock();
         try {
             if (!faultCluster.awaitAllHealthy(TimeUnit.SECONDS.toNanos(HEALTHY_SECONDS))) {
-                faultCluster.note("nobody can be spared");
+                faultCluster.note("skipped: not all members are healthy");
                 return;
             }
             faultCluster.kill(receiver);
@@ -73,7 +73,7 @@ final class SnapshotFaults {
             boolean begun = faultCluster
                     .network()
                     .awaitSnapshot(receiver.name(), seen, TimeUnit.SECONDS.toNanos(SNAPSHOT_SECONDS));
-            faultCluster.note(begun ? "a snapshot is on its way to " + receiver.name() : "no snapshot was needed");
+            faultCluster.note(begun ? "a snapshot is in flight to " + receiver.name() : "no snapshot was needed");
             faultCluster.sleepUpTo(300);
             followUp.happen(receiver);
         } finally {

@@ -48,6 +48,6 @@ class CampaignTest {
                         Settings.FileRetention.DELETED),
                 System.out::println);
         System.out.println(report);
-        assertThat(report).contains("1 round: all promises kept");
+        assertThat(report).contains("1 round: no violations");
     }
 }

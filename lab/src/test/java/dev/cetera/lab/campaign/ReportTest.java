@@ -32,7 +32,7 @@ class ReportTest {
                         new OutcomeCounts.Row(1, 2, 3),
                         OperationKind.KEEP_ALIVE,
                         new OutcomeCounts.Row(4, 0, 0)),
-                Map.of("kill one", 1, "one deaf", 1),
+                Map.of("kill one", 1, "inbound blocked", 1),
                 List.of(Duration.ofMillis(500)),
                 List.of(Duration.ofSeconds(2)),
                 1,
@@ -47,16 +47,16 @@ class ReportTest {
                 .contains("keep alive 4 0 0\n")
                 .contains("all 1,005 22 6\n")
                 .contains("kill one 3\n")
-                .contains("one deaf 1\n")
-                .contains("elections: 2, least 0.50 s, half 1.50 s, 90 % 1.50 s, most 1.50 s\n")
+                .contains("inbound blocked 1\n")
+                .contains("elections: 2, min 0.50 s, p50 1.50 s, p90 1.50 s, max 1.50 s\n")
                 .contains("watches: 71 events over 6 streams; snapshots to members: 1; databases compared: 3\n")
-                .endsWith("2 rounds: all promises kept; 1 too tangled to be judged in full\n");
+                .endsWith("2 rounds: no violations; 1 too complex to check completely\n");
     }
 
     @Test
     void whatNeverHappenedIsSaid() {
         assertThat(Report.of(ONE))
                 .contains("no write for more than an election timeout: none")
-                .endsWith("all promises kept\n");
+                .endsWith("no violations\n");
     }
 }

@@ -50,13 +50,13 @@ class RoundTest {
         assertThat(directory.resolve("broken.txt")).content().contains("/nowhere/none");
         assertThat(directory.resolve("events.txt"))
                 .content()
-                .contains("/nowhere/none", "to try it again: " + settings().again(SEED));
+                .contains("/nowhere/none", "to reproduce: " + settings().again(SEED));
     }
 
     @Test
     void aComplaintIsToldWhenNothingCanBeKept() throws Exception {
         Files.createDirectory(directory.resolve("broken.txt"));
         fails();
-        assertThat(directory.resolve("events.txt")).content().contains("not all that shows it could be kept");
+        assertThat(directory.resolve("events.txt")).content().contains("cannot save all evidence");
     }
 }
