@@ -25,7 +25,7 @@ final class MetricsTest {
     private static final Pattern SAMPLE = Pattern.compile("(\\w+)(?:\\{(.*)\\})? (\\S+)");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
-    /// Of Go's allocator; a JVM has nothing like it.
+    /// Metrics of Go's allocator, which have no JVM equivalent.
     private static final Set<String> GOS_OWN = Set.of(
             "go_memstats_buck_hash_sys_bytes",
             "go_memstats_frees_total",
@@ -45,7 +45,7 @@ final class MetricsTest {
             "go_memstats_stack_inuse_bytes",
             "go_memstats_stack_sys_bytes");
 
-    /// The text form, read back.
+    /// The parsed Prometheus text format.
     private static final class Shown {
         final Map<String, String> types = new HashMap<>();
         final Map<String, Set<String>> labels = new HashMap<>();
@@ -199,7 +199,7 @@ final class MetricsTest {
                 .anyMatch(series -> series.startsWith(timed + "Compact"));
     }
 
-    /// Those that the public dashboard for etcd draws.
+    /// The families that the public dashboard for etcd queries.
     @Test
     void theDashboardHasSomethingToDraw() {
         assertThat(shown(new Metrics(Detail.BASIC)).types)

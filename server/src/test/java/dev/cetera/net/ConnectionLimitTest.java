@@ -113,7 +113,7 @@ class ConnectionLimitTest {
         long closed = all.stream().filter(each -> !each.isOpen()).count();
         assertThat(closed).isBetween(1L, 20L);
         for (long i = 0; i < closed; i++) {
-            all.add(silent.get()); // who was held back takes the place at once, and meets the limit again
+            all.add(silent.get()); // a waiting connection is accepted at once, and reaches the limit again
         }
         assertThat(all.stream().filter(EmbeddedChannel::isOpen).count())
                 .as("those that stay until the next look")

@@ -97,24 +97,24 @@ public final class FakeNode implements Node, AutoCloseable {
 
     public final List<AlarmMember> alarms = new CopyOnWriteArrayList<>();
     public volatile boolean leader = true;
-    /// What is to be run when there has been no leader for long.
+    /// The listeners for a prolonged period without a leader.
     public final List<Runnable> leaderless = new CopyOnWriteArrayList<>();
     public volatile byte[] image = new byte[100_000];
-    /// What reading an image fails with; null when it can be read.
+    /// The error that reading a snapshot throws, or null for none.
     public volatile @Nullable Error damage;
-    /// Those that somebody has asked for and not let go of.
+    /// The snapshots that are open.
     public final Set<SnapshotSource> images = ConcurrentHashMap.newKeySet();
     public volatile List<dev.cetera.cluster.Member> members =
             List.of(new dev.cetera.cluster.Member(-1, List.of("http://p"), "s1", List.of("http://c"), false));
     /// Whether it never catches up with what is committed.
     public volatile boolean behind;
-    /// Why no learner is promoted; null when it is.
+    /// The error of every promotion, or null for success.
     public volatile @Nullable Refusal promotion;
-    /// What every range is answered with, when it is not null.
+    /// If not null, the key-values of every range response.
     public volatile @Nullable StreamedRange list;
-    /// While true nothing is answered.
+    /// While true, requests get no response.
     public volatile boolean silent;
-    /// Renewals that a test answers itself; null when they are answered here.
+    /// If not null, collects the renewals for the test to complete.
     public volatile @Nullable List<Callback<LeaseKeepAliveResponse>> renewals;
 
     @Override

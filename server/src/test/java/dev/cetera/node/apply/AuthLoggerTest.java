@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What the log says of names that anybody may choose: one short line, whatever is in them.
+/// Names that clients choose are logged as one short line, whatever they contain.
 class AuthLoggerTest {
     private static final String LONG = "x\n".repeat(15_000);
 

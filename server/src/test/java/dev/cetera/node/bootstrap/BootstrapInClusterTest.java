@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// How a member of several begins: founds, joins, goes on, or is made to go on alone.
+/// Bootstrap, join, restart and `--force-new-cluster` in a cluster.
 class BootstrapInClusterTest {
     private static final String THREE = "a=http://a:2380,b=http://b:2380,c=http://c:2380";
 
@@ -32,7 +32,7 @@ class BootstrapInClusterTest {
         return Wal.read(one.disk, SteppedEngine.WAL, Wal.SnapshotMark.NONE);
     }
 
-    // ---- founding ----
+    // Bootstrap
 
     @Test
     void allFoundersBeginWithTheSameEntries() throws Exception {
@@ -93,9 +93,9 @@ class BootstrapInClusterTest {
         }
     }
 
-    // ---- joining ----
+    // Join
 
-    /// Told to the cluster, and ready to be started.
+    /// Adds a member to the cluster, and prepares its start.
     private static InMemoryCluster.One newcomer(InMemoryCluster cluster, String flag) throws Exception {
         var member = Member.of(77, List.of("http://d:2380"), "");
         var added = new Kept<ConfChangeResult>();
@@ -142,7 +142,7 @@ class BootstrapInClusterTest {
                 try {
                     joins.start();
                 } catch (SimulatedCrash expected) {
-                    // that is what it is for
+                    // the injected crash
                 }
                 joins.kill();
                 joins.start();
@@ -255,7 +255,7 @@ class BootstrapInClusterTest {
         }
     }
 
-    // ---- going on alone ----
+    // --force-new-cluster
 
     @Test
     void aMemberForcedToBeAloneKeepsWhatWasCommittedAndItsIdentity() throws Exception {
@@ -396,7 +396,7 @@ class BootstrapInClusterTest {
             alone.config = alone.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
             alone.start();
             cluster.untilLed();
-            // Is in the log all the same.
+            // The rejected change is in the log nevertheless.
             var refused = new Kept<ConfChangeResult>();
             alone.engine()
                     .proposer()
@@ -436,8 +436,8 @@ class BootstrapInClusterTest {
         return new dev.cetera.raft.Entry(1, index, EntryType.CONF_CHANGE, RaftCodec.encode(change));
     }
 
-    /// Stops all, and leaves one of them with a log that ends before its database, as copies of two volumes do that
-    /// were made one after the other.
+    /// Stops all members, and leaves one with a WAL that ends before its backend, as after copying two volumes at
+    /// different times.
     private static void stopWithOlderLog(InMemoryCluster cluster, InMemoryCluster.One one) throws Exception {
         one.stop();
         var segment = SteppedEngine.WAL.resolve(one.disk.list(SteppedEngine.WAL).getFirst());

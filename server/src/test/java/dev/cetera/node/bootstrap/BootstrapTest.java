@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 class BootstrapTest {
     private static final Settings SNAPPING = Settings.DEFAULTS.withSnapshotCount(10);
 
-    /// A directory with snapshots and their log, closed in good order.
+    /// Returns a cleanly closed directory with snapshots and their WAL.
     private static FakeDisk withSnapshots() throws Exception {
         var disk = new FakeDisk(1);
         var member = SteppedEngine.started(disk, SNAPPING);
@@ -67,7 +67,7 @@ class BootstrapTest {
         return all;
     }
 
-    // ---- founding ----
+    // Bootstrap
 
     @Test
     void foundingThatIsCutShortAnywhereIsTakenUpAgain() throws Exception {
@@ -79,7 +79,7 @@ class BootstrapTest {
             try {
                 SteppedEngine.started(disk).close();
             } catch (SimulatedCrash expected) {
-                // that is what it is for
+                // the injected crash
             }
             for (var after : List.of(disk.crash(), disk.kill())) {
                 try (var member = SteppedEngine.started(after)) {
@@ -144,8 +144,8 @@ class BootstrapTest {
                 .hasMessageContaining("holds entries up to index 5, and there is no WAL");
     }
 
-    /// CVE-2020-15113: a directory that was there before was taken whoever might read it. Refusing it would
-    /// stop members that were served well for years.
+    /// CVE-2020-15113: etcd used an existing directory regardless of its permissions. Rejecting it would stop members
+    /// that have run for years, so it only causes a warning.
     @Test
     void cve2020_15113ADirectoryThatOthersMayEnterIsNamed() throws Exception {
         var disk = durable(new FakeDisk(1));
@@ -163,7 +163,7 @@ class BootstrapTest {
         }
     }
 
-    // ---- going on ----
+    // Restart
 
     @Test
     void anExistingMemberKeepsItsIdentityWhateverTheFlagsSay() throws Exception {
@@ -194,7 +194,7 @@ class BootstrapTest {
         }
     }
 
-    /// As copies of two volumes are that were made one after the other.
+    /// Returns a directory whose WAL is older than its backend, as after copying two volumes at different times.
     private static FakeDisk withOlderLog() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
@@ -235,7 +235,7 @@ class BootstrapTest {
             try {
                 SteppedEngine.started(disk).close();
             } catch (SimulatedCrash expected) {
-                // that is what it is for
+                // the injected crash
             }
             for (var after : List.of(disk.crash(), disk.kill())) {
                 try (var member = SteppedEngine.started(after)) {
@@ -479,7 +479,7 @@ class BootstrapTest {
 
     @Test
     void entriesOfAnOlderTermThanTheSnapshotAreLeftBehindIt() throws Exception {
-        // As another program leaves a log that a snapshot came to: with what was there before.
+        // etcd leaves the earlier entries in the WAL when it receives a snapshot.
         var disk = withSnapshots();
         var newest = Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {}).newest(_ -> true));
         long index = newest.meta().index();
@@ -525,7 +525,7 @@ class BootstrapTest {
                 .hasMessageContaining("index 7) does not match with snapshot (index ");
     }
 
-    /// Where a leader's database for the newest snapshot would be.
+    /// Returns the path of a received database for the newest snapshot.
     private static java.nio.file.Path received(FakeDisk disk) throws IOException {
         var newest = disk.list(SteppedEngine.SNAP).stream()
                 .filter(name -> name.endsWith(".snap"))
@@ -547,7 +547,7 @@ class BootstrapTest {
         }
     }
 
-    // ---- versions ----
+    // Versions
 
     @Test
     void aClusterThatHasGoneBeyondThisReleaseIsRefused() throws Exception {

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class HostResolverTest {
-    /// Every look at it, 31 seconds have passed.
+    /// Advances by 31 seconds at each read.
     private static final class Hasty implements TimeSource {
         private long nanos;
 

@@ -36,7 +36,7 @@ class RemoteClusterTest {
         assertThat(cluster.ask(List.of("http://a", "http://b"), NANOS)).isEqualTo(new RemoteCluster.Found(view));
     }
 
-    /// What is asked at each URL; no other question is.
+    /// Returns a client that responds to member list requests by URL, and supports no other request.
     private static PeerClient answering(Map<String, CompletableFuture<PeerClient.ClusterView>> answers) {
         return (PeerClient) Proxy.newProxyInstance(
                 PeerClient.class.getClassLoader(),

@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 /// Members connected by an in-memory network. All run on the test's thread and advance only through [#settle] and
 /// [#pass]. Confined to the test thread.
 public final class InMemoryCluster implements AutoCloseable {
-    /// One of them, running or not.
+    /// A member, running or not.
     public final class One {
         public final String name;
         public final String peerUrl;
@@ -69,7 +69,7 @@ public final class InMemoryCluster implements AutoCloseable {
         public boolean paused;
         final List<Changes> changed = new ArrayList<>();
 
-        /// Done in the middle of applying each change.
+        /// Runs while each change is being applied.
         Runnable meanwhile = () -> {};
 
         final List<Long> restartedAt = new ArrayList<>();
@@ -77,7 +77,7 @@ public final class InMemoryCluster implements AutoCloseable {
         NodeLimits sizes = NodeLimits.DEFAULTS;
         WalOptions walOptions = new WalOptions(20_000);
 
-        /// Loops that don't turn.
+        /// The loops that are not run.
         public final Set<Engine.Stage> stuck = new HashSet<>();
 
         public final List<Throwable> fatal = new ArrayList<>();
@@ -85,7 +85,7 @@ public final class InMemoryCluster implements AutoCloseable {
         public final List<dev.cetera.cluster.Member> remotes = new ArrayList<>();
         private boolean compactionDue;
 
-        /// While this is so its compactions rest.
+        /// While true, its compactions make no progress.
         boolean compactionsHeld;
 
         One(String name, String initialCluster) {
@@ -145,7 +145,7 @@ public final class InMemoryCluster implements AutoCloseable {
             disk = disk.crash();
         }
 
-        /// Stops in good order.
+        /// Stops cleanly.
         public void stop() throws IOException {
             engine().refuseAll();
             engine().close();
@@ -186,7 +186,7 @@ public final class InMemoryCluster implements AutoCloseable {
                     : new String(found.kvs().getFirst().value(), StandardCharsets.UTF_8);
         }
 
-        /// How often a key was put; 0 when it isn't there.
+        /// Returns the version of a key, or 0 if it does not exist.
         long versionOf(String key) throws IOException {
             var query = RangeQuery.between(key.getBytes(StandardCharsets.UTF_8), new byte[0]);
             if (!(engine().machine().store().range(query) instanceof Outcome.Done<RangeResult>(var found))) {
@@ -214,7 +214,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
     }
 
-    /// What one member sends, kept until it is delivered.
+    /// Queues one member's messages until they are delivered.
     private final class Wire implements RaftTransport {
         private final One from;
 
@@ -295,26 +295,26 @@ public final class InMemoryCluster implements AutoCloseable {
     /// Databases that were delivered.
     int databasesDelivered;
 
-    /// So many of the next ones don't arrive.
+    /// The number of next snapshots to drop.
     int databasesLost;
 
-    /// While this is so they are on their way.
+    /// While true, snapshots stay in flight.
     boolean databasesHeld;
     private long connectedNanos = time.nanos();
 
-    /// Which ways are open.
+    /// Selects the links that deliver messages.
     private Predicate<Way> passes = _ -> true;
 
-    /// What becomes of a message; the list may be empty.
+    /// Maps each message to those that are delivered in its place, possibly none.
     public UnaryOperator<List<dev.cetera.raft.Message>> weather = messages -> messages;
 
-    /// What members say of it when they are asked.
+    /// The cluster version that members report.
     public String clusterVersion = "3.3.0";
 
-    /// Which release every member says that it runs.
+    /// The release that every member reports.
     public String release = "3.3.27";
 
-    /// What every member says that it is; nothing, as one of etcd.
+    /// The program that every member reports; empty for etcd.
     public String program = "";
 
     /// Whether members report their own versions instead of the ones above.
@@ -328,18 +328,18 @@ public final class InMemoryCluster implements AutoCloseable {
 
     public final PeerClient peerClient = new Questions();
 
-    /// Who answers questions.
+    /// The members that respond to peer requests.
     public Predicate<One> asking = _ -> true;
 
-    /// Whether questions to members that don't run are lost, instead of refused.
+    /// Whether version requests to stopped members hang instead of failing.
     boolean silence;
 
-    /// Asked about leases.
+    /// The number of peer requests about leases.
     public int questions;
 
     int progressRequests;
 
-    /// All of a cluster that is to be founded; none is started.
+    /// Creates the initial members of a new cluster, without starting them.
     public InMemoryCluster(String... names) {
         var cluster = java.util.Arrays.stream(names)
                 .map(name -> name + "=http://" + name + ":2380")
@@ -398,7 +398,7 @@ public final class InMemoryCluster implements AutoCloseable {
         return all.values().stream().filter(One::leads).toList();
     }
 
-    /// The one of the highest term.
+    /// Returns the leader with the highest term.
     public One leader() {
         return leaders().stream()
                 .max(java.util.Comparator.comparingLong(
@@ -414,7 +414,7 @@ public final class InMemoryCluster implements AutoCloseable {
                 .orElseThrow(() -> new AssertionError("nobody follows"));
     }
 
-    /// Until everybody who runs has published itself.
+    /// Advances time until every running member has published itself.
     public void untilLed() throws Exception {
         for (int i = 0; i < 100; i++) {
             if (all.values().stream().allMatch(one -> one.engine == null || one.published > 0)) {
@@ -455,14 +455,14 @@ public final class InMemoryCluster implements AutoCloseable {
         }
     }
 
-    /// Turns and delivers until nothing is left to do.
+    /// Runs the loops and delivers messages until all are idle.
     public void settle() throws Exception {
         while (turnOnce()) {
             // until nothing has moved
         }
     }
 
-    /// Gets to see the databases instead of their receivers, null for none.
+    /// If not null, receives the snapshots instead of their addressees.
     @Nullable
     Interceptor intercept;
 
@@ -506,7 +506,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
     }
 
-    /// Delivers what is under way, and turns every loop once.
+    /// Delivers the messages in flight, and runs one batch of every loop.
     boolean turnOnce() throws Exception {
         boolean moved = deliver();
         for (var one : all.values()) {
@@ -535,7 +535,7 @@ public final class InMemoryCluster implements AutoCloseable {
         return moved || !sentBefore.isEmpty();
     }
 
-    /// Answers from what the asked member has.
+    /// Serves peer requests from the target member's state.
     private final class Questions implements PeerClient {
         private <T> CompletableFuture<T> nobody() {
             return CompletableFuture.failedFuture(new PeerException("nobody answers"));
@@ -630,7 +630,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
     }
 
-    /// What comes of a question to another member.
+    /// Passes the result of a peer request to a future.
     private record Told<T>(Consumer<T> then, CompletableFuture<?> refused) implements Callback<T> {
         static <T> Told<T> by(Consumer<T> then, CompletableFuture<?> refused) {
             return new Told<>(then, refused);

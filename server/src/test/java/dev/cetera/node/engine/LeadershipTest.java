@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Who leads, for how long, and what becomes of proposals meanwhile.
+/// Elections, step-downs and leader transfers, and their effect on proposals.
 class LeadershipTest {
     @Test
     void threeFoundersElectOneOfThemAndReplicate() throws Exception {
@@ -175,7 +175,7 @@ class LeadershipTest {
         }
     }
 
-    /// There is room for their logs, as there is where these have disks of their own.
+    /// The WAL segments are large enough for the test, as if the WALs had their own disks.
     private static InMemoryCluster withLittleMemoryForTheirBackends() throws Exception {
         var cluster = new InMemoryCluster("a", "b", "c");
         for (var one : cluster.all.values()) {
@@ -326,7 +326,7 @@ class LeadershipTest {
         return !read.values.isEmpty();
     }
 
-    /// Does what the clock does in a member.
+    /// Advances time with periodic backend commits, like a member's scheduler.
     private static void commitAndPass(InMemoryCluster cluster, long millis) throws Exception {
         for (long passed = 0; passed < millis; passed += 100) {
             for (var one : cluster.all.values()) {
@@ -401,7 +401,7 @@ class LeadershipTest {
         }
     }
 
-    // ---- proposals that wait ----
+    // Proposals that wait for a leader
 
     @Test
     void aProposalWaitsForALeader() throws Exception {
@@ -410,7 +410,7 @@ class LeadershipTest {
             var follower = cluster.follower();
             old.kill();
             cluster.pass(600);
-            // The leader may still be the one that it knows of; what was sent there is lost, and only that.
+            // The follower may still know the old leader, and would lose a proposal by forwarding it there.
             cluster.passOnly(_ -> false);
             cluster.pass(3_000);
             var put = follower.put("key", "value");
@@ -468,7 +468,7 @@ class LeadershipTest {
             var leader = cluster.leader();
             var follower = cluster.follower();
             var put = new Kept<Long>();
-            // While leadership moves nothing is appended, and the follower still sends to the leader of before.
+            // Nothing is appended during a transfer, and the follower still forwards to the old leader.
             cluster.passOnly(way -> way.from() == follower && way.to() == leader);
             leader.engine().transferLeader(follower.id(), put);
             leader.engine().turn(Engine.Stage.RAFT);
@@ -505,7 +505,7 @@ class LeadershipTest {
         }
     }
 
-    // ---- handing over ----
+    // Leader transfer
 
     @Test
     void leadershipMovesToTheMemberThatWasChosen() throws Exception {
@@ -553,7 +553,7 @@ class LeadershipTest {
         }
     }
 
-    // ---- why it took too long ----
+    // Timeout errors
 
     @Test
     void aProposalOfALeaderWithoutAQuorumTimesOutForLackOfAConnection() throws Exception {
@@ -574,7 +574,7 @@ class LeadershipTest {
             var old = cluster.leader();
             var next = cluster.follower();
             old.kill();
-            // It goes to the leader that is no more, and is lost.
+            // The proposal is forwarded to the dead leader, and is lost.
             var put = next.put("key", "value");
             for (int i = 0; !next.leads(); i++) {
                 assertThat(i).isLessThan(30);
@@ -588,7 +588,7 @@ class LeadershipTest {
         }
     }
 
-    // ---- proposals that a leader change loses ----
+    // Proposals lost in a leader change
 
     @Test
     void aProposalLostInALeaderChangeEndsSoonAfterTheNewTermIsAppliedAndIsNotRepeated() throws Exception {

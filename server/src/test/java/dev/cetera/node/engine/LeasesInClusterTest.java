@@ -133,7 +133,7 @@ class LeasesInClusterTest {
             }
             assertThat(has(cluster.leader(), 7)).isTrue();
 
-            // It goes on, still takes itself for the leader, and sees by its clock that the lease has ended long ago.
+            // It resumes, still acts as the leader, and by its clock the lease expired long ago.
             old.paused = false;
             assertThat(old.leads()).isTrue();
             assertThat(old.engine().machine().leases().isPrimary()).isTrue();

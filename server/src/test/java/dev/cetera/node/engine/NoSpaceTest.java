@@ -20,7 +20,7 @@ import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
-/// Without room, what makes room goes on.
+/// Requests that free space still work when the quota is exceeded.
 class NoSpaceTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 

@@ -66,7 +66,7 @@ class ReceivedSnapshotTest {
         assertThat(member.fatal).isEmpty();
     }
 
-    // ---- what must not come in ----
+    // Invalid snapshots
 
     @Test
     void whatIsNoDatabaseIsRefusedAndTheMemberGoesOn() throws Exception {
@@ -128,7 +128,7 @@ class ReceivedSnapshotTest {
         assertInstalled();
     }
 
-    /// Raft goes on from both, and only the newer one is installed.
+    /// Raft accepts both, and only the newer one is installed.
     @Test
     void ofTwoThatRaftTakesAtOnceNeitherStays() throws Exception {
         member.receive(at(scene.message(), scene.index() - 1), scene.database());
@@ -165,7 +165,7 @@ class ReceivedSnapshotTest {
         assertInstalled();
     }
 
-    // ---- again, late, at the same time ----
+    // Duplicate, late and concurrent snapshots
 
     @Test
     void aSnapshotThatComesAgainIsIgnoredAndItsDatabaseDeleted() throws Exception {
@@ -239,7 +239,7 @@ class ReceivedSnapshotTest {
         assertThat(member.get("after5")).isEqualTo("value");
     }
 
-    // ---- what else goes on ----
+    // Interaction with other work
 
     @Test
     void defragmentationsAndImagesBeforeAndAfterDoNoHarm() throws Exception {
@@ -338,7 +338,7 @@ class ReceivedSnapshotTest {
         assertThat(member.told.getLast()).isEqualTo(scene.leader().engine().membership());
     }
 
-    // ---- what this version can't go on with ----
+    // Cluster version and authentication
 
     @Test
     void aClusterThatHasGoneBeyondThisReleaseEndsTheMember() throws Exception {

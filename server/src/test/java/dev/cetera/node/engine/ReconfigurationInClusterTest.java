@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
-/// Members that come and go, as raft and everybody else gets to know.
+/// Membership changes, and how they reach raft and the transport.
 class ReconfigurationInClusterTest {
     private static Kept<ConfChangeResult> change(InMemoryCluster.One at, LongFunction<ConfChange> change) {
         var answer = new Kept<ConfChangeResult>();
@@ -133,7 +133,7 @@ class ReconfigurationInClusterTest {
         }
     }
 
-    /// The one that is removed has applied all that is committed with its removal, and told its clients.
+    /// The removed member may have applied and acknowledged everything that was committed with its removal.
     @Test
     void whoGoesOnAloneAnswersNoReadBeforeItHasAppliedWhatTheOtherMayHaveAcknowledged() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b")) {

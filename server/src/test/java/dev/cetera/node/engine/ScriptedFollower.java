@@ -69,7 +69,7 @@ final class ScriptedFollower implements AutoCloseable {
             cluster.pass(200);
             cluster.cutOff(behind);
             if (how == Lagging.LED) {
-                // It goes on for a while, and nobody hears of it.
+                // The partitioned leader keeps appending entries that no other member receives.
                 for (int i = 0; i < 200; i++) {
                     behind.put("lost" + i, "x");
                 }
@@ -122,10 +122,10 @@ final class ScriptedFollower implements AutoCloseable {
         }
     }
 
-    /// What the member was doing that needs a snapshot.
+    /// The role that the lagging member had before the partition.
     enum Lagging {
         FOLLOWED,
-        /// Its log goes beyond the snapshot, with entries that nobody else has.
+        /// Its log extends beyond the snapshot, with entries that no other member has.
         LED
     }
 
@@ -204,7 +204,7 @@ final class ScriptedFollower implements AutoCloseable {
         }
     }
 
-    /// The leader's next entries behind the snapshot, all committed.
+    /// Delivers committed entries that follow the snapshot.
     void follow(int entries) {
         var snapshot = scene.message().snapshot().meta();
         var next = new ArrayList<Entry>();
@@ -222,7 +222,7 @@ final class ScriptedFollower implements AutoCloseable {
                 snapshot.index() + entries));
     }
 
-    /// Entries right behind what it has, committed.
+    /// Delivers committed entries that follow its last index.
     void append(int entries) {
         var now = engine.status();
         var next = new ArrayList<Entry>();

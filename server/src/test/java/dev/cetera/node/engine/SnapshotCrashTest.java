@@ -14,13 +14,13 @@ import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Receives and installs a snapshot, and follows a little further, on a disk that fails at each operation in
-/// turn. Whatever happens, the member starts again where it was before or where it was going, keeps what it
-/// has promised, and can be sent the snapshot again.
+/// Installs a snapshot and appends a few entries, on a disk that fails at each operation in turn. The member must
+/// restart in the state before or after the snapshot, keep the entries that it has acknowledged, and accept the
+/// snapshot again.
 class SnapshotCrashTest {
     private static final int ENTRIES = 3;
 
-    /// @return whether it came to the end
+    /// @return whether it finished without a fatal error
     private static boolean run(ScriptedFollower member) throws Exception {
         member.settle();
         member.receive();
@@ -82,7 +82,7 @@ class SnapshotCrashTest {
         try {
             run(member);
         } catch (SimulatedCrash | IOException expected) {
-            // It was refused, or ends the member; either way it may end here.
+            // The snapshot was rejected, or the member failed. It may crash here in both cases.
         }
         for (var after : List.of(disk.crash(), disk.kill())) {
             startsAgain(scene, reference, after, member.acknowledged);
@@ -134,7 +134,7 @@ class SnapshotCrashTest {
         sweep(Scene.of(how), Fault.NO_SPACE, _ -> {}, 1);
     }
 
-    /// What a sync is for; the sweep is no good if it does not miss it.
+    /// Checks the test itself: it must fail when a required fsync is skipped.
     @ParameterizedTest
     @EnumSource(Unsynced.class)
     void theSweepNoticesWhatIsNotSynced(Unsynced what) throws Exception {

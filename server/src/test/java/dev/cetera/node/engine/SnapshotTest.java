@@ -92,7 +92,7 @@ class SnapshotTest {
         }
     }
 
-    /// Without the counters of how often it was asked.
+    /// Returns the v2 store without its statistics.
     private static String tree(StateMachine machine) {
         var json = new String(machine.saveLegacy(), StandardCharsets.UTF_8);
         return json.substring(0, json.indexOf("\"Stats\""));
@@ -143,7 +143,7 @@ class SnapshotTest {
         }
     }
 
-    /// One whose leader has accepted a compaction that rests.
+    /// Returns a cluster whose leader has applied a compaction that makes no progress.
     private static InMemoryCluster inTheMiddleOfACompaction() throws Exception {
         var cluster = oneFarBehind();
         cluster.leader().compactionsHeld = true;
@@ -154,7 +154,7 @@ class SnapshotTest {
         return cluster;
     }
 
-    /// Members of etcd 3.2 and 3.3 would wait for themselves.
+    /// etcd 3.2 and 3.3 members would hang on such a backend.
     @Test
     void noDatabaseIsSentInTheMiddleOfACompaction() throws Exception {
         try (var cluster = inTheMiddleOfACompaction()) {

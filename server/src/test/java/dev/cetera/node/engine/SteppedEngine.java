@@ -106,7 +106,7 @@ public final class SteppedEngine implements AutoCloseable {
         }
     }
 
-    /// Keeps what it is told.
+    /// Records its results and errors.
     public static final class Kept<T> implements Callback<T> {
         public final List<T> values = new ArrayList<>();
         public final List<Refusal> refusals = new ArrayList<>();
@@ -146,12 +146,12 @@ public final class SteppedEngine implements AutoCloseable {
     private final OwnTime time = new OwnTime();
     private boolean compactionDue;
 
-    /// Opens the engine; nothing has moved yet.
+    /// Opens the engine without running any loop.
     public SteppedEngine(FakeDisk disk, Settings settings) throws IOException {
         this(disk, settings, _ -> {}, around -> around);
     }
 
-    /// As above, with something of its own.
+    /// Like the other constructor, with a change listener and a customized environment.
     public SteppedEngine(FakeDisk disk, Settings settings, ChangeListener watchers, UnaryOperator<NodeEnvironment> more)
             throws IOException {
         engine = Engine.open(
@@ -180,7 +180,7 @@ public final class SteppedEngine implements AutoCloseable {
         return started(disk, Settings.DEFAULTS);
     }
 
-    /// Turns all loops, in order, until none has anything left to do.
+    /// Runs all loops, in order, until all are idle.
     public void settle() throws Exception {
         boolean moved = true;
         while (moved) {

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LeaseRenewerTest {
-    /// So that a leader that hands over asks its successor for them in that order, and the simulation replays it.
+    /// The order keeps the requests to the next leader deterministic, so that a simulation can be replayed.
     @Test
     void renewalsThatStillWaitAreRefusedInTheOrderInWhichTheyCame() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {

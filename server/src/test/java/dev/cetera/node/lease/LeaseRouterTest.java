@@ -378,7 +378,7 @@ class LeaseRouterTest {
         assertThat(reached.values).containsExactly(5L);
     }
 
-    /// Anybody can make up as many as that.
+    /// Any client can forge that many tokens.
     @Test
     void tokensThatAreWaitedForTakeNoPlacesOfOtherMembers() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {

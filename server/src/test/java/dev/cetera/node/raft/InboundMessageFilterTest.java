@@ -132,7 +132,7 @@ class InboundMessageFilterTest {
         assertThat(inboundFilter.admit(append(1))).isTrue();
     }
 
-    /// A member of etcd passes on what its own flag allows.
+    /// An etcd member forwards whatever its own `--max-request-bytes` allows.
     @Test
     void aProposalThatIsTooLargeForTheLogStaysOut() {
         assertThat(inboundFilter.admit(proposal(Wal.MAX_ENTRY_BYTES + 1))).isFalse();

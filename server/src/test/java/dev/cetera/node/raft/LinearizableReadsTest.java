@@ -216,7 +216,7 @@ class LinearizableReadsTest {
         assertThat(arrive().refusals).containsExactly(Refusal.STOPPED);
     }
 
-    // ---- in a cluster ----
+    // In a cluster
 
     @Test
     void everyMemberReadsWhatWasAcknowledged() throws Exception {

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What was found wrong with etcd's access control, by the number of its advisory or the fix that came later.
+/// Known flaws of etcd's access control, by advisory or by their later fix.
 class AuthAdvisoriesTest {
     private static final String DENIED = Refusal.PERMISSION_DENIED.text();
     private static final String NOBODY = Refusal.USER_EMPTY.text();
@@ -136,7 +136,7 @@ class AuthAdvisoriesTest {
         assertThat(told("Lease/LeaseGrant", grant, AuthFixture.nobody())).isEqualTo(NOBODY);
     }
 
-    /// GHSA-xg4h-6gfc-h4m8: the right to one key was taken for that to all keys from it on.
+    /// GHSA-xg4h-6gfc-h4m8: the permission for one key also allowed watching all keys after it.
     @Test
     void ghsa_xg4h_6gfc_h4m8AWatchWithoutAnEndNeedsTheRightToAllThatFollows() throws Exception {
         member.user("one", Permission.Type.READ, "k1", "");
@@ -157,7 +157,7 @@ class AuthAdvisoriesTest {
                 .build();
     }
 
-    /// GHSA of June 2023: the keys of a lease were told to whoever asked.
+    /// GHSA of June 2023: the keys of a lease were returned to any caller.
     @Test
     void cve2023_32082TheKeysOfALeaseAreShownToWhoeverMayReadThem() throws Exception {
         assertThat(told(
@@ -187,8 +187,8 @@ class AuthAdvisoriesTest {
         assertThat(member.hasher.checked).isZero();
     }
 
-    /// What passwords are good enough is left to whoever gives them, as in etcd after this advisory. However
-    /// short one is, nothing else stands for it.
+    /// As in etcd after this advisory, there is no minimum password length. Even the shortest password matches only
+    /// itself.
     @Test
     void cve2020_15115APasswordOfAnyLengthFitsOnlyAsItIs() throws Exception {
         var add = AuthUserAddRequest.newBuilder().setName("short").setPassword("x");
@@ -202,12 +202,12 @@ class AuthAdvisoriesTest {
                         .as("guess '%s'", guess)
                         .isEqualTo(Refusal.AUTH_FAILED.text());
             }
-            // What tools count that lock guessers out.
+            // Tools that block password guessing count these lines.
             assertThat(log.lines).hasSize(5).containsOnly("invalid authentication request to user short was issued");
         }
     }
 
-    /// Passwords were kept where a debugging page showed them. The log of slow requests is such a page.
+    /// A debug endpoint exposed passwords. The log of slow requests must not do the same.
     @Test
     void cve2021_28235PasswordsAndTokensAreNotShown() throws Exception {
         var requests = new InternalRaftRequest.Builder[] {
@@ -257,7 +257,7 @@ class AuthAdvisoriesTest {
         assertThat(told("KV/Txn", nested(leased, 1), member.as("u"))).isEqualTo(DENIED);
     }
 
-    // ---- rights that change ----
+    // Changing permissions
 
     @Test
     void aWatchEndsWithTheRightToIt() throws Exception {
@@ -318,7 +318,7 @@ class AuthAdvisoriesTest {
         assertThat(told("KV/Range", range("k1", "").build(), before)).isEqualTo(Refusal.INVALID_TOKEN.text());
     }
 
-    /// A caller whose own rights are those of the moment is not told that somebody else's have changed.
+    /// A caller at the current auth revision gets no error when another user's permissions change.
     @Test
     void aPutGoesOnWhenRightsChangeWhileItIsUnderWay() throws Exception {
         var kept = new Kept<dev.cetera.api.etcdserverpb.PutResponse>();
@@ -339,7 +339,7 @@ class AuthAdvisoriesTest {
         assertThat(kept.refusals).containsExactly(Refusal.OLD_AUTH_REVISION);
     }
 
-    // ---- tokens ----
+    // Tokens
 
     @Test
     void whatIsNoTokenIsRefusedEvenWhileNobodyIsAsked() throws Exception {
@@ -385,7 +385,8 @@ class AuthAdvisoriesTest {
         }
     }
 
-    /// Clients of etcd 3.3 count on it. Without a token, or without the right to the lease's keys, nobody renews.
+    /// etcd 3.3 clients rely on this. A renewal without a token, or without permission for the lease's keys, still
+    /// fails.
     @Test
     void aLeaseIsRenewedWithATokenThatHasEnded() throws Exception {
         var now = new AtomicLong();
@@ -440,7 +441,7 @@ class AuthAdvisoriesTest {
         assertThat(told("Auth/Authenticate", request, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
     }
 
-    /// A cluster of members of ours keeps no password in its log.
+    /// A cluster of Cetera members keeps no password in its WAL.
     @Test
     void passwordsAreNotOnTheDisk() throws Exception {
         var disk = new FakeDisk(1);
@@ -465,7 +466,7 @@ class AuthAdvisoriesTest {
         }
     }
 
-    /// A hash that a client sends is not taken for one.
+    /// A hash that a client sends is ignored.
     @Test
     void hashesAreMadeByMembersAlone() throws Exception {
         var add = AuthUserAddRequest.newBuilder().setName("x").setPassword("pw").setHashedPassword("eA==");

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 public final class AuthFixture implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// What a call was told.
+    /// The status and responses of a call.
     ///
     /// @param status null while it is open
     public record Told(@Nullable Status status, List<byte[]> messages) {
@@ -197,7 +197,7 @@ public final class AuthFixture implements AutoCloseable {
         assertThat(member.fatal).isEmpty();
     }
 
-    // ---- users, by the member itself ----
+    // Users, managed by the member itself
 
     <T extends Message> T account(InternalRaftRequest.Builder request, Class<T> type) throws Exception {
         var kept = new Kept<T>();
@@ -235,7 +235,7 @@ public final class AuthFixture implements AutoCloseable {
                         AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role)));
     }
 
-    /// Makes root, and asks everybody who they are from here on.
+    /// Adds the user root, and enables authentication.
     public void enable() throws Exception {
         user("root", null, "", "");
         grant("root", "root");
@@ -258,7 +258,7 @@ public final class AuthFixture implements AutoCloseable {
         return token;
     }
 
-    // ---- calls ----
+    // Calls
 
     Metadata as(String user) throws Exception {
         return bearing(token(user));
@@ -274,7 +274,7 @@ public final class AuthFixture implements AutoCloseable {
         return new Metadata();
     }
 
-    /// One request, as far as it gets.
+    /// Sends one request, half-closes the call, and cancels it if it stays open.
     public Told call(String method, MessageLite request, Metadata headers) throws Exception {
         var open = open(method, headers);
         if (open.call.status == null) {

@@ -147,7 +147,7 @@ class AuthInClusterTest {
                 .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(password));
     }
 
-    /// Members of etcd 3.4 refuse more when they apply it, and keep the revision of their rights.
+    /// etcd 3.4 members reject a longer password at apply time, so their auth revision would fall behind.
     @Test
     void noMoreOfAPasswordIsProposedThanItsHashDependsOn() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -178,8 +178,8 @@ class AuthInClusterTest {
                         .setPerm(Permission.newBuilder().setRangeEnd(ByteString.copyFromUtf8("\0"))));
     }
 
-    /// Etcdctl 3.2 asks for one by `role grant-permission r read "" --prefix`. Members of etcd 3.4 refuse it when
-    /// they apply it, and keep the revision of their rights.
+    /// etcdctl 3.2 sends one for `role grant-permission r read "" --prefix`. etcd 3.4 members reject it at apply time,
+    /// so their auth revision would fall behind.
     @Test
     void aPermissionWithoutKeysIsNotProposedToMembersOfEtcd34() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -201,7 +201,7 @@ class AuthInClusterTest {
         }
     }
 
-    /// Members of etcd end when they apply it.
+    /// etcd members crash when they apply it.
     @Test
     void aNameThatNoFileTakesIsNotProposed() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -294,7 +294,7 @@ class AuthInClusterTest {
         }
     }
 
-    /// A member that does not know yet that everybody is asked.
+    /// Returns a follower that has not yet applied AuthEnable.
     private InMemoryCluster.One lagging(InMemoryCluster cluster) throws Exception {
         addRoot(cluster, cluster.follower());
         var lagging = cluster.follower();
@@ -306,8 +306,7 @@ class AuthInClusterTest {
         return lagging;
     }
 
-    /// No member looks for rights to what a transaction in a transaction does when it applies the entry, as
-    /// etcd's don't.
+    /// As in etcd, the permissions for a nested transaction are not checked at apply time.
     @Test
     void aMemberThatLagsDoesNotLetInWhomTheLogWouldNotStop() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -327,7 +326,7 @@ class AuthInClusterTest {
         }
     }
 
-    /// No member looks for rights to compactions and alarms when it applies them, as etcd's don't.
+    /// As in etcd, the permissions for compactions and alarms are not checked at apply time.
     @Test
     void aMemberThatLagsLetsNobodyCompactOrRaiseAnAlarm() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -351,7 +350,7 @@ class AuthInClusterTest {
         }
     }
 
-    /// The log does not say who wants to change the membership, as etcd's doesn't.
+    /// As in etcd, a conf change carries no user.
     @Test
     void aMemberThatLagsLetsNobodyChangeTheMembership() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -373,7 +372,7 @@ class AuthInClusterTest {
         }
     }
 
-    /// The member revokes on root's account, whoever the keys belong to.
+    /// The member revokes expired leases as root.
     @Test
     void leasesEndWhileEverybodyIsAsked() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -390,7 +389,7 @@ class AuthInClusterTest {
         }
     }
 
-    /// As at members of etcd 3.4.27 and later, which ask nobody with the role root how old its rights are.
+    /// As in etcd 3.4.27 and later, which do not check the auth revision of a user with the root role.
     @Test
     void aLeaseEndsAlthoughAccountsChangeMeanwhile() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {

@@ -74,8 +74,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Every method, every field of its request that touches keys, and every kind of caller: who may, and what the
-/// others are told. A method without a row fails the test.
+/// Checks every method, every request field that concerns keys, and every kind of caller: which are authorized, and
+/// which error the others get. A method without a row fails the test.
 class AuthorizationMatrixTest {
     private static final List<String> CALLERS = List.of("nobody", "stranger", "reader", "writer", "both", "root");
 
@@ -375,7 +375,7 @@ class AuthorizationMatrixTest {
                 ROOT));
     }
 
-    /// Of nothing for nobody, which changes nothing.
+    /// An alarm of type NONE for member 0, which changes nothing.
     private static Row alarm(AlarmAction action, Set<String> may) {
         return new Row(
                 "Maintenance/Alarm",
@@ -384,8 +384,7 @@ class AuthorizationMatrixTest {
                 may);
     }
 
-    /// What root may do comes to nothing here, for want of such users and roles; the last row is the last
-    /// thing that anybody is asked for.
+    /// Root's requests have no effect, because these users and roles do not exist. AuthDisable must be the last row.
     private static void users(List<Row> rows) {
         rows.add(new Row(
                 "Auth/Authenticate",
@@ -477,7 +476,7 @@ class AuthorizationMatrixTest {
         return caller.equals("nobody") ? AuthFixture.nobody() : member.as(caller);
     }
 
-    /// Empty for a call that is not refused for want of rights.
+    /// Returns the authorization error of a call, or an empty string.
     private String call(Row row, Metadata headers) throws Exception {
         var told = member.call(row.method(), row.request(), headers);
         if (row.method().equals("Watch/Watch")) {

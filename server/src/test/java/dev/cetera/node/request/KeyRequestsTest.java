@@ -26,7 +26,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/// What becomes of a request before it is in the log.
+/// The handling of key-value requests before they are proposed.
 class KeyRequestsTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
@@ -97,7 +97,7 @@ class KeyRequestsTest {
                 .setLimit(limit);
     }
 
-    /// Whether a range is answered before any worker has run.
+    /// Returns whether a range completes before any worker has run.
     private static boolean isReadInPlace(SteppedEngine member, RangeRequest.Builder request) throws Exception {
         var workers = new ArrayList<Runnable>();
         var localNode = new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add));
@@ -110,7 +110,7 @@ class KeyRequestsTest {
         return inPlace;
     }
 
-    /// Asks for something that waits for a worker.
+    /// Sends a request that waits 150 ms for a worker.
     private static void askSlowly(SteppedEngine member, Consumer<LocalNode> asks) {
         var workers = new ArrayList<Runnable>();
         asks.accept(new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add)));
@@ -148,7 +148,7 @@ class KeyRequestsTest {
         }
     }
 
-    /// Whoever asks may do so on the thread that also sends the heartbeats.
+    /// The calling thread may be the event loop that also sends heartbeats.
     @Test
     void onlyWhatSurelyIsSmallIsReadWhereItIsAskedFor() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
@@ -179,7 +179,7 @@ class KeyRequestsTest {
         return piece.values.getFirst().size();
     }
 
-    /// Meanwhile the file can't use pages again, or others lack the memory that a sorted list takes.
+    /// An open stream keeps the backend from reusing pages, and holds the memory of its sort.
     @Test
     void aLongListEndsForWhomeverReadsItTooSlowly() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {

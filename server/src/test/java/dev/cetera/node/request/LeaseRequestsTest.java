@@ -46,7 +46,7 @@ class LeaseRequestsTest {
         return granted;
     }
 
-    /// Up to 3.4.19 members of etcd read only the others from their files, and keep the keys of these for ever.
+    /// Up to 3.4.19, etcd members do not load these lease IDs at a restart, and so keep their keys forever.
     @Test
     void aLeaseThatAMemberWouldForgetIsNotProposed() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
@@ -72,7 +72,7 @@ class LeaseRequestsTest {
         }
     }
 
-    /// Whoever asks may do so on the thread that also sends the heartbeats, and needs no rights for it.
+    /// The calling thread may be the event loop that also sends heartbeats, and any caller can trigger the scan.
     @Test
     void leasesAreGoneThroughByAWorkerWhoeverAsks() throws Exception {
         try (var guarded = new AuthFixture()) {

@@ -95,7 +95,7 @@ class MaintenanceRequestsTest {
         }
     }
 
-    /// One that is closed stands for one with a bad page.
+    /// A closed snapshot simulates one with an unreadable page.
     @Test
     void anImageThatCantBeReadEndsTheMember() throws Exception {
         try (var member = SteppedEngine.started(disk)) {

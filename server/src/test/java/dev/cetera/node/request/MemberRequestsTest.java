@@ -31,7 +31,7 @@ import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
 final class MemberRequestsTest {
-    /// Knows who can be reached, and nothing else.
+    /// A transport that only reports which members are reachable.
     private record Sight(LongPredicate reachable) implements RaftTransport {
         @Override
         public void send(List<Message> messages) {}

@@ -39,7 +39,7 @@ final class StrictReconfigCheckTest {
                 since.put(id, NOW - StrictReconfigCheck.STEADY_NANOS);
             }
         }
-        since.remove(1L); // a link knows nothing of the way to oneself
+        since.remove(1L); // the transport has no connection to the member itself
         return new StrictReconfigCheck(
                 new Membership(members, Set.of(), null),
                 1,
@@ -95,7 +95,7 @@ final class StrictReconfigCheckTest {
 
     @ParameterizedTest
     @CsvSource({
-        "S, 1, few", // nobody would be left
+        "S, 1, few", // no voter would remain
         "SS, 2, ok",
         "SS, 1, ok",
         "SSS, 1, ok",

@@ -80,7 +80,7 @@ class CorruptionCheckTest {
         others.answers.put(member, CompletableFuture.failedFuture(why));
     }
 
-    // ---- compaction hashes ----
+    // Compaction hashes
 
     @ParameterizedTest
     @CsvSource({"7, 7, ''", "7, 8, c1", "8, 8, a1", "8, 9, 0"})
@@ -117,7 +117,7 @@ class CorruptionCheckTest {
         assertThat(own.alarms).isEmpty();
     }
 
-    // ---- before it serves ----
+    // Initial check
 
     @Test
     void equalHashesPass() {
@@ -172,7 +172,7 @@ class CorruptionCheckTest {
                                 + " behind(\"etcdserver: mvcc: required revision has been compacted\")");
     }
 
-    // ---- while it leads ----
+    // Periodic check
 
     @Test
     void oneAlarmIsRaisedForARound() {

@@ -225,7 +225,7 @@ class MemberRuntimeTest {
 
     @Test
     void aMemberThatCannotBeginToRunLetsItsDirectoryGo() throws Exception {
-        int tickMillis = 0; // which the clock refuses, when the loops run already
+        int tickMillis = 0; // the scheduler rejects it, after the loops have started
         assertThatThrownBy(() -> start(Disk.real(), dir, PeerClient.NONE, Clustering.DEFAULTS, tickMillis))
                 .isInstanceOf(IllegalArgumentException.class);
         start(Disk.real(), dir).close();
