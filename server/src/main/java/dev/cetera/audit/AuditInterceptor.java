@@ -10,6 +10,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.golang.RawText;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.MethodTraits;
+import dev.cetera.rpc.MethodTraits.Trait;
 import dev.cetera.rpc.call.Client;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.Operations;
@@ -27,16 +29,11 @@ import io.grpc.Status;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Passes a line to the audit log for each request that it selects. Thread-safe.
 public final class AuditInterceptor implements RequestInterceptor, ServerInterceptor {
-    /// The methods that are logged only on request, or when they fail. A transaction depends on its operations.
-    private static final Set<String> READS =
-            Set.of("Range", "RangeStream", "Watch", "LeaseKeepAlive", "LeaseTimeToLive", "LeaseLeases", "Top", "Get");
-
     /// The length at which the list of a transaction's operations is truncated.
     private static final int MAX_LINE_CHARS = 64 << 10;
 
@@ -55,16 +52,15 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
 
     @Override
     public void completed(ClientRequest request) {
-        var method = method(request.call());
         if (!request.status().isOk()) {
             var audited = request.call().getAttributes().get(CALL);
             if (audited != null) {
                 audited.errorLogged = true;
             }
-        } else if (!logsReads && isRead(method, request.message())) {
+        } else if (!logsReads && isRead(request.call(), request.message())) {
             return;
         }
-        var line = begin(request.client(), method);
+        var line = begin(request.client(), method(request.call()));
         if (request.message() instanceof TxnRequest txn) {
             addTxn(line, txn, request.response());
         } else {
@@ -90,8 +86,10 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
         return String.valueOf(call.getMethodDescriptor().getBareMethodName());
     }
 
-    private static boolean isRead(String method, Message request) {
-        return request instanceof TxnRequest ? !Operations.writesKeys(request) : READS.contains(method);
+    private static boolean isRead(ServerCall<?, ?> call, Message request) {
+        return request instanceof TxnRequest
+                ? !Operations.writesKeys(request)
+                : MethodTraits.of(call.getMethodDescriptor()).has(Trait.READ);
     }
 
     private static AuditLine begin(Client client, String operation) {

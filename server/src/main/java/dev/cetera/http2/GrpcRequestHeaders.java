@@ -1,10 +1,8 @@
 package dev.cetera.http2;
 
-import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.rpc.MethodTraits;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMethod;
@@ -14,7 +12,6 @@ import io.netty.util.AsciiString;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The relevant request headers of a [DirectCall], as specified by the gRPC project's "gRPC over HTTP2". Only the
@@ -42,11 +39,7 @@ record GrpcRequestHeaders(
     private static final long MAX_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
 
     /// The full names of the frequently called methods, by path.
-    private static final Map<AsciiString, String> METHODS = Stream.of(
-                    KVGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor())
-            .flatMap(service -> service.getMethods().stream())
-            .filter(method -> method.getType() == MethodDescriptor.MethodType.UNARY)
-            .map(MethodDescriptor::getFullMethodName)
+    private static final Map<AsciiString, String> METHODS = MethodTraits.methodsWith(MethodTraits.Trait.DIRECT)
             .collect(Collectors.toUnmodifiableMap(name -> AsciiString.cached("/" + name), name -> name));
 
     /// The names of the retained metadata, in the order of [MetadataKeys#ALL].

@@ -7,6 +7,7 @@ import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.rpc.CallKind;
 import dev.cetera.rpc.DirectConnection.Frames;
+import dev.cetera.rpc.MethodTraits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -293,7 +294,7 @@ final class RequestAdmission {
             this.stream = stream;
             this.kind = path == null || path.isEmpty()
                     ? CallKind.SHORT
-                    : CallKind.of(path.toString().substring(1));
+                    : MethodTraits.kindOf(path.toString().substring(1));
             long bytes = kind == CallKind.SHORT ? ClientMemory.CALL_BYTES : ClientMemory.STREAM_BYTES;
             for (var header : headers) {
                 bytes += ClientMemory.HEADER_BYTES

@@ -2,11 +2,9 @@ package dev.cetera.metrics;
 
 import dev.cetera.metrics.Metrics.Detail;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -36,21 +34,6 @@ public final class GrpcMetrics {
         "Unauthenticated"
     };
 
-    /// The streams whose failures etcd counts, with their label.
-    private static final Map<String, String> STREAM_APIS =
-            Map.of("etcdserverpb.Watch/Watch", "watch", "etcdserverpb.Lease/LeaseKeepAlive", "lease-keepalive");
-
-    /// The methods that have a duration histogram at every level of detail, because etcd's alert on slow requests
-    /// needs one. Methods that wait by design, such as Lock, Compact and Authenticate, would make that alert fire.
-    private static final Set<String> ALWAYS_TIMED = Set.of(
-            "etcdserverpb.KV/Range",
-            "etcdserverpb.KV/Put",
-            "etcdserverpb.KV/DeleteRange",
-            "etcdserverpb.KV/Txn",
-            "etcdserverpb.Lease/LeaseGrant",
-            "etcdserverpb.Lease/LeaseRevoke",
-            "etcdserverpb.Maintenance/Status");
-
     public final WatchSendMetrics watchSends;
 
     private final Registry registry;
@@ -78,7 +61,7 @@ public final class GrpcMetrics {
 
         private final @Nullable Counter receiveFailures;
 
-        private Method(Registry registry, Detail detail, MethodDescriptor<?, ?> method) {
+        private Method(Registry registry, MethodDescriptor<?, ?> method, boolean timed, @Nullable String api) {
             var bare = String.valueOf(method.getBareMethodName());
             var service = String.valueOf(method.getServiceName());
             String[] labels = {"grpc_method", bare, "grpc_service", service, "grpc_type", type(method)};
@@ -98,11 +81,10 @@ public final class GrpcMetrics {
                         "grpc_type",
                         type(method));
             }
-            handling = detail == Detail.BASIC && !ALWAYS_TIMED.contains(method.getFullMethodName())
+            handling = !timed
                     ? null
                     : registry.histogram(
                             "grpc_server_handling_seconds", "Durations of RPCs.", Histogram.ofRequests(), labels);
-            var api = STREAM_APIS.get(method.getFullMethodName());
             receiveFailures = api == null
                     ? null
                     : registry.counter(
@@ -141,14 +123,16 @@ public final class GrpcMetrics {
         }
     }
 
-    /// Creates the counters of all methods of a service. Idempotent.
-    public synchronized void register(ServiceDescriptor service) {
-        for (var method : service.getMethods()) {
-            methods.computeIfAbsent(method.getFullMethodName(), _ -> new Method(registry, detail, method));
-        }
+    /// Creates the counters of a method. Idempotent.
+    ///
+    /// @param alwaysTimed whether it has a duration histogram even at the basic level of detail
+    /// @param streamApi the label under which its failures are counted, or null if they are not
+    public synchronized void register(MethodDescriptor<?, ?> method, boolean alwaysTimed, @Nullable String streamApi) {
+        boolean timed = alwaysTimed || detail != Detail.BASIC;
+        methods.computeIfAbsent(method.getFullMethodName(), _ -> new Method(registry, method, timed, streamApi));
     }
 
-    /// Returns the counters of a method whose service is registered.
+    /// Returns the counters of a registered method.
     public synchronized Method of(MethodDescriptor<?, ?> method) {
         var known = methods.get(method.getFullMethodName());
         if (known == null) {

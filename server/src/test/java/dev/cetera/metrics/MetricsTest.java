@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.metrics.Metrics.Detail;
+import dev.cetera.rpc.MethodTraits;
 import io.grpc.MethodDescriptor.MethodType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -92,7 +93,7 @@ final class MetricsTest {
     private static Shown shown(Metrics metrics) {
         metrics.server.identify(1);
         metrics.server.clusterVersion(() -> "3.3");
-        metrics.grpc.register(KVGrpc.getServiceDescriptor());
+        MethodTraits.registerMetrics(KVGrpc.getServiceDescriptor(), metrics.grpc);
         metrics.grpc.request(MethodType.UNARY, "3.4");
         return new Shown(metrics.registry().text());
     }

@@ -25,6 +25,7 @@ import dev.cetera.proxy.grpc.call.ProxyThread;
 import dev.cetera.proxy.grpc.call.Upstream;
 import dev.cetera.proxy.grpc.watch.WatchCoalescer;
 import dev.cetera.proxy.grpc.watch.WatchLimits;
+import dev.cetera.rpc.MethodTraits;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor;
@@ -112,7 +113,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
         leases = new ProxyThread("proxy-lease", fatal);
         relays = new ProxyThread("proxy-relay", fatal);
         for (var service : SERVICES) {
-            metrics.grpc.register(service);
+            MethodTraits.registerMetrics(service, metrics.grpc);
             service.getMethods().forEach(this::relay);
         }
 

@@ -6,6 +6,7 @@ import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.rpc.CallKind;
 import dev.cetera.rpc.CallMemory;
+import dev.cetera.rpc.MethodTraits;
 import io.grpc.CallOptions;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.concurrent.ScheduledExecutorService;
@@ -39,7 +40,7 @@ final class GatewayMemory {
     ///
     /// @param onEviction see [MemoryBudget.Account#reserve]
     GatewayMemory(ClientMemory memory, Route<?> route, Runnable onEviction) {
-        kind = CallKind.of(route.method().getFullMethodName());
+        kind = MethodTraits.of(route.method()).kind();
         budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
         waiting = memory.waiting();
         requests = memory.requests().open();

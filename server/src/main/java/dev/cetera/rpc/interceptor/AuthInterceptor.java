@@ -5,7 +5,9 @@ import dev.cetera.api.Refusal;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.AuthPolicy;
 import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.MethodTraits;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -43,7 +45,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
     private static <Q, A> ServerMethodDefinition<Q, A> method(
             ServerMethodDefinition<Q, A> plain, Node node, CertificateAuth certificates) {
-        var authPolicy = AuthPolicy.of(plain.getMethodDescriptor());
+        var authPolicy = MethodTraits.of(plain.getMethodDescriptor()).auth();
         var next = plain.getServerCallHandler();
         return authPolicy == AuthPolicy.NEVER
                 ? plain
@@ -53,11 +55,11 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         var policy = authPolicy.at(node.release());
-        if (policy == AuthPolicy.NEVER || (policy.onlyWhenOn() && !node.asksWho())) {
+        if (policy == AuthPolicy.NEVER || (policy.appliesOnlyWhenEnabled() && !node.asksWho())) {
             return next.startCall(call, headers);
         }
         var callCredential = CallCredential.of(call, headers, node.asksWho() ? certificates : CertificateAuth.IGNORE);
-        if (authPolicy == AuthPolicy.LATER) {
+        if (authPolicy == AuthPolicy.PER_MESSAGE) {
             return next.startCall(CallerContext.withCredential(call, callCredential), headers);
         }
         var token = callCredential.token();
@@ -103,7 +105,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
         @Override
         public void refused(Refusal why) {
-            if (authPolicy == AuthPolicy.LENIENTLY) {
+            if (authPolicy == AuthPolicy.LENIENT) {
                 done(new Caller.Unknown());
                 return;
             }

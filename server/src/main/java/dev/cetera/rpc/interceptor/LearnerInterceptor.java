@@ -1,27 +1,18 @@
 package dev.cetera.rpc.interceptor;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.api.ceterapb.ClusterStatusGrpc;
-import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.MethodTraits;
+import dev.cetera.rpc.MethodTraits.Trait;
 import dev.cetera.version.Feature;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.util.Set;
 
-/// Rejects the calls that a learner does not serve: all except Status, the cluster status, Snapshot and serializable
-/// Range. The KV service rejects linearizable ranges itself, because that needs the request. Thread-safe: stateless.
+/// Rejects the calls that a learner does not serve. Thread-safe: stateless.
 public final class LearnerInterceptor implements ServerInterceptor {
-    private static final Set<String> SERVED = Set.of(
-            ClusterStatusGrpc.getGetMethod().getFullMethodName(),
-            KVGrpc.getRangeMethod().getFullMethodName(),
-            MaintenanceGrpc.getStatusMethod().getFullMethodName(),
-            MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
-
     private final Node node;
 
     public LearnerInterceptor(Node node) {
@@ -39,7 +30,7 @@ public final class LearnerInterceptor implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        if (node.isLearner() && !SERVED.contains(call.getMethodDescriptor().getFullMethodName())) {
+        if (node.isLearner() && !MethodTraits.of(call.getMethodDescriptor()).has(Trait.ON_LEARNER)) {
             call.close(status(node), new Metadata());
             return new ServerCall.Listener<>() {};
         }

@@ -3,7 +3,7 @@
 /// Start with [AuthInterceptor], which resolves a [CallCredential] to a caller and stores it in the [CallerContext].
 /// [MetricsInterceptor] counts calls and handles those that require a leader.
 ///
-/// Every served method must have an [AuthPolicy]. Interceptors only authenticate; the node checks permissions.
+/// Interceptors only authenticate; the node checks permissions.
 @NullMarked
 package dev.cetera.rpc.interceptor;
 

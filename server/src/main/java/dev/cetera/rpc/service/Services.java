@@ -4,10 +4,10 @@ import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ReleaseGrpc;
-import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.MethodTraits;
+import dev.cetera.rpc.MethodTraits.Trait;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ServiceBuilder;
@@ -22,11 +22,9 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
@@ -35,13 +33,6 @@ import org.jspecify.annotations.Nullable;
 /// The registry of a member's gRPC methods, by name. Other methods return `UNIMPLEMENTED`. Thread-safe: immutable
 /// except for one counter and the health status.
 public final class Services extends HandlerRegistry {
-    /// The unary methods whose response may be too large for grpc-java to buffer.
-    private static final Set<String> CHUNKED_METHODS = Set.of(
-            KVGrpc.getRangeMethod().getFullMethodName(),
-            KVGrpc.getTxnMethod().getFullMethodName(),
-            KVGrpc.getDeleteRangeMethod().getFullMethodName(),
-            LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName());
-
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final List<ServerServiceDefinition> services;
     private final LongAdder unaryInFlight = new LongAdder();
@@ -113,8 +104,9 @@ public final class Services extends HandlerRegistry {
                 .toList();
         for (var service : services) {
             for (var method : service.getMethods()) {
-                var name = method.getMethodDescriptor().getFullMethodName();
-                methods.put(name, CHUNKED_METHODS.contains(name) ? asStream(method) : method);
+                var descriptor = method.getMethodDescriptor();
+                boolean chunked = MethodTraits.of(descriptor).has(Trait.CHUNKED);
+                methods.put(descriptor.getFullMethodName(), chunked ? asStream(method) : method);
             }
         }
     }
@@ -132,8 +124,7 @@ public final class Services extends HandlerRegistry {
 
     private ServerServiceDefinition counted(
             ServerServiceDefinition service, Node node, Metrics metrics, LongAdder unaryInFlight) {
-        ServiceDescriptor descriptor = service.getServiceDescriptor();
-        metrics.grpc.register(descriptor);
+        MethodTraits.registerMetrics(service.getServiceDescriptor(), metrics.grpc);
         var guarded =
                 ServerInterceptors.intercept(service, new LearnerInterceptor(node), new DivergenceInterceptor(node));
         return interceptor.wrap(MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight));

@@ -11,6 +11,7 @@ import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Namespace;
 import dev.cetera.proxy.grpc.call.ProxyThread;
 import dev.cetera.proxy.grpc.call.Upstream;
+import dev.cetera.rpc.MethodTraits;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -90,7 +91,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         this.limits = limits;
         this.maxRequestBytes = maxRequestBytes;
         this.metrics = metrics;
-        metrics.grpc.register(WatchGrpc.getServiceDescriptor());
+        MethodTraits.registerMetrics(WatchGrpc.getServiceDescriptor(), metrics.grpc);
         sentMessages = metrics.grpc.of(WatchGrpc.getWatchMethod()).sent;
         thread = new ProxyThread("proxy-watch", fatal);
         thread.execute(this::tick);
