@@ -236,12 +236,7 @@ public final class Cetera implements AutoCloseable {
             eventLoops.dialFrom(source);
         }
         var dialing = listeners.dialing();
-        var peerTransport = new PeerTransport(
-                eventLoops,
-                dialing,
-                peerOptions(),
-                new PrometheusTransportMetrics(metrics.peers, metrics.cluster, metrics.v2.appends),
-                TimeSource.system());
+        var peerTransport = new PeerTransport(eventLoops, dialing, peerOptions(), metrics, TimeSource.system());
         transport = peerTransport;
         var httpPeerClient =
                 new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);

@@ -78,14 +78,14 @@ final class DiskMember implements NodeFactory.Running {
             CatchUpProgress catchUp,
             WalOptions wal)
             throws IOException {
-        var nodeMetrics = new PrometheusNodeMetrics(metrics);
-        nodeMetrics.follow(catchUp);
+        var binder = new MetricsBinder(metrics);
+        binder.bind(catchUp);
         var feed = new WatchFeed();
         var listeners = new CopyOnWriteArrayList<ChangeListener>(List.of(feed));
         var changed = new ChangeListener() {
             @Override
             public void accept(Changes changes) {
-                nodeMetrics.count(changes);
+                binder.count(changes);
                 listeners.forEach(listener -> listener.accept(changes));
             }
 
@@ -100,11 +100,11 @@ final class DiskMember implements NodeFactory.Running {
             LOG.warning("simple token is not cryptographically signed");
         }
         long seed = ThreadLocalRandom.current().nextLong();
-        var environment = NodeEnvironment.of(TimeSource.system(), peerAccess.link(), peerAccess.peers(), seed, end)
+        var environment = NodeEnvironment.of(
+                        TimeSource.system(), peerAccess.link(), peerAccess.peers(), metrics, seed, end)
                 .withRebuildThreads(Runtime.getRuntime().availableProcessors())
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
-                .withMeters(nodeMetrics)
                 .withCatchUp(catchUp)
                 .withWalOptions(wal)
                 .withBeforePublished(peerAccess.acceptClients())
@@ -123,7 +123,7 @@ final class DiskMember implements NodeFactory.Running {
             var interceptors = new Interceptors(
                     config.settings(), metrics, member.node(), new KeySizes(member.store()), listeners::add);
             var watches = watches(member, feed, config, limits);
-            nodeMetrics.follow(member, watches, settings);
+            binder.bind(member, watches, settings);
             started = true;
             return new DiskMember(member, watches, limits, reclaimer, interceptors);
         } finally {

@@ -16,7 +16,6 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.node.join.Damage;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.spi.AutopilotAction;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.peer.api.AutopilotEndpoints;
 import dev.cetera.peer.client.AddressResolver;
 import dev.cetera.peer.client.HttpPeerClient;
@@ -57,18 +56,12 @@ final class JoinStep {
     /// @param cancelled polled while it waits; the start then fails, as it does after an interrupt
     static Cetera start(Config config, BooleanSupplier cancelled, Starter starter) throws IOException {
         var actions = new ConcurrentLinkedQueue<AutopilotAction>();
-        var metrics = new NodeMetrics() {
-            @Override
-            public void autopilotActed(AutopilotAction action) {
-                actions.add(action);
-            }
-        };
         var environment = new Joiner.Environment(
                 Disk.real(),
                 WalOptions.DEFAULTS,
                 TimeSource.system(),
                 new SecureRandom(),
-                metrics,
+                actions::add,
                 request -> JoinSignatures.sign(config, request));
         var member = DiskMember.memberConfig(config);
         var damage = "";

@@ -12,7 +12,8 @@ public final class Metrics {
     public final Server server = new Server(registry);
     public final Disk disk = new Disk(registry);
     public final Mvcc mvcc = new Mvcc(registry);
-    public final PeerMetrics peers = new PeerMetrics(registry);
+    public final V2Metrics v2 = new V2Metrics(registry);
+    public final PeerMetrics peers = new PeerMetrics(registry, v2.appends);
     public final LearnerMetrics learners = new LearnerMetrics(registry);
     public final CatchUpMetrics catchUp = new CatchUpMetrics(registry);
     public final MemoryMetrics memory = new MemoryMetrics(registry);
@@ -20,7 +21,6 @@ public final class Metrics {
     public final RequestMetrics requests = new RequestMetrics(registry);
     public final ClusterMetrics cluster = new ClusterMetrics(registry);
     public final FileMetrics files = new FileMetrics(registry);
-    public final V2Metrics v2 = new V2Metrics(registry);
     public final GrpcMetrics grpc;
 
     /// The level of detail of the RPC metrics.

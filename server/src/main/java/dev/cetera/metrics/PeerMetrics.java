@@ -12,10 +12,12 @@ public final class PeerMetrics {
     private static final String OTHERS = "others";
 
     private final Registry registry;
+    private final AppendStats appends;
     private final ConcurrentHashMap<Long, Sending> sending = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<Long, Receiving> receiving = new ConcurrentHashMap<>();
 
-    PeerMetrics(Registry registry) {
+    PeerMetrics(Registry registry, AppendStats appends) {
+        this.appends = appends;
         this.registry = registry;
     }
 
@@ -27,8 +29,10 @@ public final class PeerMetrics {
     /// Records that a message to a member was dropped.
     public void sendFailed(long to) {
         to(to).failures.increment();
+        appends.sendFailed(to);
     }
 
+    /// Records the bytes of received messages; `from` is 0 if the sender is unknown.
     public void received(long from, long bytes) {
         from(from).bytes.add(bytes);
     }
@@ -47,28 +51,18 @@ public final class PeerMetrics {
         to(to).snapshots.began();
     }
 
-    /// Records the success of a transfer started with [#snapshotSendBegan].
-    public void snapshotSent(long to, long nanos) {
-        to(to).snapshots.succeeded(nanos);
-    }
-
-    /// Records the failure of a transfer started with [#snapshotSendBegan].
-    public void snapshotSendFailed(long to) {
-        to(to).snapshots.failed();
+    /// Records the end of a transfer started with [#snapshotSendBegan].
+    public void snapshotSent(long to, boolean succeeded, long nanos) {
+        to(to).snapshots.ended(succeeded, nanos);
     }
 
     public void snapshotReceiveBegan(long from) {
         from(from).snapshots.began();
     }
 
-    /// Records the success of a transfer started with [#snapshotReceiveBegan].
-    public void snapshotReceived(long from, long nanos) {
-        from(from).snapshots.succeeded(nanos);
-    }
-
-    /// Records the failure of a transfer started with [#snapshotReceiveBegan].
-    public void snapshotReceiveFailed(long from) {
-        from(from).snapshots.failed();
+    /// Records the end of a transfer started with [#snapshotReceiveBegan].
+    public void snapshotReceived(long from, boolean succeeded, long nanos) {
+        from(from).snapshots.ended(succeeded, nanos);
     }
 
     private Sending to(long member) {
@@ -155,15 +149,12 @@ public final class PeerMetrics {
             inFlight.incrementAndGet();
         }
 
-        void succeeded(long nanos) {
+        void ended(boolean succeeded, long nanos) {
             inFlight.decrementAndGet();
-            successes.increment();
-            durations.observeNanos(nanos);
-        }
-
-        void failed() {
-            inFlight.decrementAndGet();
-            failures.increment();
+            (succeeded ? successes : failures).increment();
+            if (succeeded) {
+                durations.observeNanos(nanos);
+            }
         }
     }
 }

@@ -15,6 +15,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.logs.LogLines;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
@@ -93,7 +94,13 @@ final class TuningTest {
     @Test
     void theLimitsReachTheMember() {
         var tuned = tuning("--snapshot-catchup-entries=7", "--compaction-batch-limit=9")
-                .environment(NodeEnvironment.of(TimeSource.system(), RaftTransport.NONE, PeerClient.NONE, 1, _ -> {}));
+                .environment(NodeEnvironment.of(
+                        TimeSource.system(),
+                        RaftTransport.NONE,
+                        PeerClient.NONE,
+                        new Metrics(Metrics.Detail.BASIC),
+                        1,
+                        _ -> {}));
         assertThat(tuned.logLimits().catchUpEntries()).isEqualTo(7);
         assertThat(tuned.sizes().state().store().compactedRevisions()).isEqualTo(9);
     }

@@ -14,7 +14,6 @@ import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.peer.rafthttp.PeerOptions;
 import dev.cetera.peer.rafthttp.PeerTransport;
-import dev.cetera.peer.rafthttp.TransportMetrics;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
@@ -84,7 +83,7 @@ final class HttpTargets {
                 EventLoops.best(),
                 ClientTls.withoutFiles(),
                 PeerOptions.of(List.of("http://h:1"), 1_000_000_000L),
-                TransportMetrics.NONE,
+                new Metrics(Metrics.Detail.BASIC),
                 TimeSource.system());
         peers.start(new DiscardingReceiver());
         var head = """

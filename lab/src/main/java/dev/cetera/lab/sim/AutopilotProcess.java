@@ -9,7 +9,6 @@ import dev.cetera.node.StartException;
 import dev.cetera.node.join.Damage;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.spi.AutopilotAction;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.wal.WalOptions;
@@ -58,7 +57,6 @@ final class AutopilotProcess {
 
     private final AutopilotWorld world;
     private final Random random;
-    private final NodeMetrics metrics;
     private State state = State.DISABLED;
 
     /// The flags of the next start, and of the last one.
@@ -97,12 +95,6 @@ final class AutopilotProcess {
         this.flags = flags;
         this.startedWith = flags;
         this.random = world.child();
-        this.metrics = new NodeMetrics() {
-            @Override
-            public void autopilotActed(AutopilotAction action) {
-                acted(action);
-            }
-        };
         this.host = new Host(
                 hostName,
                 clientUrl -> world.config(startedWith, clientUrl),
@@ -254,7 +246,7 @@ final class AutopilotProcess {
         }
         startedWith = flags;
         var environment = new Joiner.Environment(
-                host.disk(), new WalOptions(Host.WAL_SEGMENT_BYTES), host.clock, random, metrics);
+                host.disk(), new WalOptions(Host.WAL_SEGMENT_BYTES), host.clock, random, this::acted);
         var damage = foundDamage;
         foundDamage = "";
         Joiner joiner;

@@ -489,7 +489,8 @@ final class Host implements SimChannel.Target {
     /// Checks that the member refuses to bootstrap again after losing its disk. The attempt uses a scratch disk and
     /// has no lasting effect.
     private void tryEmptyDisk() throws IOException {
-        var nodeEnvironment = NodeEnvironment.of(clock, RaftTransport.NONE, environment.peers(this), 0, this::failed);
+        var nodeEnvironment = NodeEnvironment.of(
+                clock, RaftTransport.NONE, environment.peers(this), SimServices.METRICS, 0, this::failed);
         Engine begun;
         try {
             begun = Engine.open(new FakeDisk(0), config(), _ -> {}, nodeEnvironment);
@@ -530,7 +531,7 @@ final class Host implements SimChannel.Target {
 
     private NodeEnvironment nodeEnvironment(
             RaftTransport transport, PeerClient peerClient, TokenProvider tokens, Consumer<Throwable> fatal) {
-        return NodeEnvironment.of(clock, transport, peerClient, random.nextLong(), fatal)
+        return NodeEnvironment.of(clock, transport, peerClient, SimServices.METRICS, random.nextLong(), fatal)
                 .withWalOptions(new WalOptions(WAL_SEGMENT_BYTES))
                 .withLogLimits(simLimits.logLimits())
                 .withSizes(simLimits.sizes())

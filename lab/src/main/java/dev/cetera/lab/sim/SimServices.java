@@ -39,7 +39,7 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
     }
 
     /// Shared by all members, because the simulation never reads the metrics.
-    private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
+    static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
 
     private static final long ELECTION_NANOS = Host.TICK_MILLIS * Host.ELECTION_TICKS * EventQueue.MILLISECOND;
 

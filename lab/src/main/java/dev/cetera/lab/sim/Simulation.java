@@ -183,7 +183,7 @@ public final class Simulation {
     }
 
     private Engine openCopy(FakeDisk copy) throws IOException {
-        var environment = NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, 0, _ -> {})
+        var environment = NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, SimServices.METRICS, 0, _ -> {})
                 .withWalOptions(new WalOptions(6_000))
                 .withSizes(simLimits.sizes());
         return Engine.open(copy, config(), _ -> {}, environment);
@@ -209,9 +209,15 @@ public final class Simulation {
                 visibility,
                 config(),
                 visibility,
-                NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, random.nextLong(), broken -> {
-                            throw new IllegalStateException(broken);
-                        })
+                NodeEnvironment.of(
+                                time,
+                                RaftTransport.NONE,
+                                PeerClient.NONE,
+                                SimServices.METRICS,
+                                random.nextLong(),
+                                broken -> {
+                                    throw new IllegalStateException(broken);
+                                })
                         .withWalOptions(new WalOptions(6_000))
                         .withSizes(simLimits.sizes())
                         .withContinueSoon(() -> compactionDue = true)

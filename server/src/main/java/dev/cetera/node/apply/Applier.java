@@ -1,6 +1,8 @@
 package dev.cetera.node.apply;
 
 import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
+import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.DeferredResponse;
 import dev.cetera.apply.ReleaseSource;
@@ -11,6 +13,7 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Progress;
@@ -33,6 +36,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -82,15 +86,6 @@ public final class Applier implements Loop.Work<Applier.Task> {
         void newTerm(long term);
 
         void compact(Compaction physicalHalf, Runnable whenDone);
-
-        /// Reports a slow apply.
-        void slow();
-
-        /// Reports that a v3 request was applied.
-        void requestApplied(String operation, @Nullable Outcome<?> outcome, long nanos);
-
-        /// Reports that the key index was compacted.
-        void indexCompacted(long revision, long nanos);
 
         /// Requests a backend commit before the next commit interval, because many changes are pending or
         /// the key index is behind.
@@ -143,6 +138,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private static final long SPILL_TIMEOUT_NANOS = 3_600_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
+    private static final Log MVCC_LOG = Log.of("mvcc");
 
     private final StateMachine machine;
     private final PendingProposals<Outcome<?>> proposals;
@@ -150,6 +146,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private final MemoryAlarm memoryAlarm;
     private final Effects effects;
     private final TimeSource time;
+    private final Metrics metrics;
     private final long snapshotCount;
     private final long snapshotBytes;
     private final long commitAtBytes;
@@ -198,6 +195,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             Proposer proposer,
             Effects effects,
             TimeSource time,
+            Metrics metrics,
             MemberConfig config,
             MembershipLogger membershipLogger,
             SnapshotInstaller snapshotInstaller,
@@ -214,6 +212,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.memoryAlarm = new MemoryAlarm(machine, proposer, time);
         this.effects = effects;
         this.time = time;
+        this.metrics = metrics;
         this.snapshotCount = config.snapshotCount();
         this.leaseExtensionNanos = config.electionNanos();
         this.requestTimeoutNanos = config.requestTimeoutNanos();
@@ -361,13 +360,13 @@ public final class Applier implements Loop.Work<Applier.Task> {
             long took = time.nanos() - startNanos;
             var operation = machine.lastOperation();
             if (operation != null) {
-                effects.requestApplied(operation, SlowRequestLogger.outcome(applied), took);
+                count(operation, SlowRequestLogger.outcome(applied), took);
             }
             if (applied instanceof ApplyResult.Request request) {
                 proposals.applied(request.id(), entry.index(), startNanos, startNanos + took);
             }
             if (slowRequests.isSlow(took)) {
-                effects.slow();
+                metrics.server.slowApply.increment();
                 slowRequests.tellOfSlowApply(took, entry, applied);
             }
             var refusal = SlowRequestLogger.refusal(applied);
@@ -376,7 +375,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 SlowRequestLogger.logFailedApply(took, entry, refusal);
             }
             if (applied instanceof ApplyResult.Compacting compacting) {
-                effects.indexCompacted(compacting.physicalHalf().revision(), took);
+                MVCC_LOG.info(
+                        "store.index: compact " + compacting.physicalHalf().revision());
+                metrics.mvcc.indexCompactionPause.observeNanos(took);
             }
             if (!machine.alarms().list().equals(alarmsBefore)) {
                 logAlarms(alarmsBefore, machine.alarms().list());
@@ -393,6 +394,16 @@ public final class Applier implements Loop.Work<Applier.Task> {
             }
         }
         return count;
+    }
+
+    private void count(String operation, @Nullable Outcome<?> outcome, long nanos) {
+        metrics.requests.applied(operation, !(outcome instanceof Outcome.Refused), nanos);
+        if (outcome instanceof Outcome.Done<?>(LeaseGrantResponse granted)) {
+            metrics.requests.leasesGranted.increment();
+            metrics.requests.leaseTtl.observeNanos(TimeUnit.SECONDS.toNanos(granted.getTTL()));
+        } else if (outcome instanceof Outcome.Done<?>(LeaseRevokeResponse _)) {
+            metrics.requests.leasesRevoked.increment();
+        }
     }
 
     /// Returns the release to apply a request as, or null if it is not known yet. Sets `waiting` first, so that a

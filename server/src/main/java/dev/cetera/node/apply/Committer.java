@@ -7,6 +7,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
@@ -14,7 +15,6 @@ import dev.cetera.node.snapshot.IndexedSnapshotSource;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.snapshot.WalRetention;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message;
@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -119,7 +120,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final MemberConfig config;
     private final long compactingNanos;
     private final TimeSource time;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final Effects effects;
     private final Runnable continueSoon;
     private final Supplier<Version> release;
@@ -162,7 +163,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             MemberConfig config,
             long compactingNanos,
             TimeSource time,
-            NodeMetrics nodeMetrics,
+            Metrics metrics,
             Effects effects,
             Runnable continueSoon,
             Supplier<Version> release) {
@@ -176,7 +177,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         this.config = config;
         this.compactingNanos = compactingNanos;
         this.time = time;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
         this.effects = effects;
         this.continueSoon = continueSoon;
         this.release = release;
@@ -242,7 +243,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             return false;
         }
         fullAt = 0;
-        nodeMetrics.backendCommitted(time.nanos() - startNanos);
+        metrics.disk.backendCommit.observeNanos(time.nanos() - startNanos);
         effects.committed();
         return true;
     }
@@ -308,7 +309,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             if (backend.shrink()) {
                 busy = true;
                 long took = time.nanos() - startNanos;
-                nodeMetrics.backendCommitted(took);
+                metrics.disk.backendCommit.observeNanos(took);
                 nextShrinkNanos = startNanos + took + took * SHRINK_PAUSE_FACTOR;
             }
         } catch (IOException failed) {
@@ -363,7 +364,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         try {
             more = compact.physicalHalf().step();
-            nodeMetrics.compactionPaused(time.nanos() - startNanos);
+            metrics.mvcc.compactionPause.observeNanos(time.nanos() - startNanos);
         } catch (IOException failed) {
             handleWriteFailure(failed);
             compactionFullAt = time.nanos();
@@ -388,7 +389,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
                                 .withDuration("took", took)
                                 .with("current-db-size-bytes", backend.size())
                                 .with("current-db-size-in-use-bytes", backend.sizeInUse()));
-                nodeMetrics.compacted(compact.physicalHalf().removed(), took);
+                metrics.mvcc.compactedKeys.add(compact.physicalHalf().removed());
+                metrics.mvcc.lastCompaction.set((double) TimeUnit.NANOSECONDS.toSeconds(time.unixNanos()));
+                metrics.mvcc.compactionTotal.observeNanos(took);
             }
             effects.committed();
             compact.whenDone().run();
@@ -473,7 +476,10 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         received.supersede(snapshot.meta().index());
         walRetention.snapshotSaved(snapshot.meta().index());
-        nodeMetrics.snapshotSaved(encodingNanos, time.nanos() - startNanos);
+        long took = time.nanos() - startNanos;
+        metrics.disk.snapshotMarshal.observeNanos(encodingNanos);
+        metrics.disk.snapshotSave.observeNanos(took);
+        metrics.disk.snapshotSync.observeNanos(took - encodingNanos);
         var saved = Feature.SAVED_TO_DISK_MESSAGE.in(release.get()) ? "saved snapshot to disk" : "saved snapshot";
         LOG.info(
                 "saved snapshot at index " + snapshot.meta().index(),

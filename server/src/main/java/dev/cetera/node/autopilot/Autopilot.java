@@ -195,7 +195,7 @@ public final class Autopilot {
                 reconfigure(AutopilotAction.PROMOTE, text, request -> Members.promote(request, learner));
             case Plan.Disarm(var alarm, var text) -> disarm(alarm, text);
             case Plan.StopForRepair(var text) -> {
-                AutopilotAction.STOP_FOR_REPAIR.record(engine.meters(), text);
+                AutopilotAction.STOP_FOR_REPAIR.record(engine.metrics(), text);
                 engine.fail(StartException.damaged("this member has diverged: " + engine.divergence()));
                 yield CompletableFuture.completedFuture(null);
             }
@@ -203,7 +203,7 @@ public final class Autopilot {
     }
 
     private CompletableFuture<?> reconfigure(AutopilotAction action, String text, LongFunction<ConfChange> change) {
-        action.record(engine.meters(), text);
+        action.record(engine.metrics(), text);
         return CompletableFutures.<ConfChangeResult>of(
                         callback -> engine.proposer().reconfigure(change, callback))
                 .thenAccept(result -> {
@@ -214,7 +214,7 @@ public final class Autopilot {
     }
 
     private CompletableFuture<?> disarm(AlarmMember alarm, String text) {
-        AutopilotAction.DISARM.record(engine.meters(), text);
+        AutopilotAction.DISARM.record(engine.metrics(), text);
         var request = InternalRaftRequest.newBuilder()
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.DEACTIVATE)

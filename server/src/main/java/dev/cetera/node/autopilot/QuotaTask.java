@@ -130,7 +130,7 @@ final class QuotaTask {
             long began = engine.time().nanos();
             try {
                 backend.defragment();
-                engine.meters().defragmented(engine.time().nanos() - began);
+                engine.metrics().disk.backendDefrag.observeNanos(engine.time().nanos() - began);
                 defragmented = true;
                 callback.done(true);
             } catch (ClosedChannelException _) {
@@ -148,7 +148,7 @@ final class QuotaTask {
     private void begin(AutopilotAction action, String description) {
         running = true;
         activity = description;
-        action.record(engine.meters(), description);
+        action.record(engine.metrics(), description);
     }
 
     private void finish(CompletableFuture<?> step, long retryNanos) {

@@ -1,15 +1,13 @@
 package dev.cetera.node.engine;
 
-import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
-import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.cluster.MembershipRefusal;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Compaction;
-import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.RemovalHandler;
@@ -18,7 +16,6 @@ import dev.cetera.node.raft.LinearizableReads;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.raft.RaftLoop;
 import dev.cetera.node.snapshot.ReceivedDatabases;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.node.task.BackgroundTasks;
 import dev.cetera.raft.ConfChange;
@@ -37,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 /// Dispatches the effects of applied entries to the rest of the member. Confined to the "apply" loop.
 final class ApplyEffects implements Applier.Effects {
     private static final Log LOG = Log.of("etcdserver");
-    private static final Log MVCC_LOG = Log.of("mvcc");
 
     private final Loops loops;
     private final RaftTransport transport;
@@ -51,7 +47,7 @@ final class ApplyEffects implements Applier.Effects {
     private final Proposer proposer;
     private final BackgroundTasks backgroundTasks;
     private final RemovalHandler removalHandler;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
 
     ApplyEffects(
             Loops loops,
@@ -66,7 +62,7 @@ final class ApplyEffects implements Applier.Effects {
             Proposer proposer,
             BackgroundTasks backgroundTasks,
             RemovalHandler removalHandler,
-            NodeMetrics nodeMetrics) {
+            Metrics metrics) {
         this.loops = loops;
         this.transport = transport;
         this.time = time;
@@ -79,7 +75,7 @@ final class ApplyEffects implements Applier.Effects {
         this.proposer = proposer;
         this.backgroundTasks = backgroundTasks;
         this.removalHandler = removalHandler;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
     }
 
     @Override
@@ -138,27 +134,6 @@ final class ApplyEffects implements Applier.Effects {
     }
 
     @Override
-    public void requestApplied(String operation, @Nullable Outcome<?> outcome, long nanos) {
-        nodeMetrics.requestApplied(operation, !(outcome instanceof Outcome.Refused), nanos);
-        if (outcome instanceof Outcome.Done<?>(LeaseGrantResponse granted)) {
-            nodeMetrics.leaseGranted(granted.getTTL());
-        } else if (outcome instanceof Outcome.Done<?>(LeaseRevokeResponse _)) {
-            nodeMetrics.leaseRevoked();
-        }
-    }
-
-    @Override
-    public void slow() {
-        nodeMetrics.requestSlow();
-    }
-
-    @Override
-    public void indexCompacted(long revision, long nanos) {
-        MVCC_LOG.info("store.index: compact " + revision);
-        nodeMetrics.indexCompacted(nanos);
-    }
-
-    @Override
     public void commitSoon() {
         loops.bolt(new Committer.Task.Commit());
     }
@@ -187,7 +162,7 @@ final class ApplyEffects implements Applier.Effects {
 
     @Override
     public void installing() {
-        nodeMetrics.installing(true);
+        metrics.server.snapshotApplyInProgress.set(1);
         if (!remotes.isEmpty() && machine.members().now().members().isEmpty()) {
             // A new member needs streams now, or the leader's entries arrive as unordered requests until it is done.
             transport.members(new Membership(remotes, Set.of(), null));
@@ -203,7 +178,7 @@ final class ApplyEffects implements Applier.Effects {
         membersChanged();
         backgroundTasks.membersLoaded(machine.members().now());
         applied(meta.index());
-        nodeMetrics.installing(false);
+        metrics.server.snapshotApplyInProgress.set(0);
     }
 
     @Override

@@ -15,6 +15,7 @@ import dev.cetera.heap.HeapShare;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Progress;
@@ -54,7 +55,6 @@ import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
@@ -152,7 +152,7 @@ public final class Engine implements RaftReceiver {
     private final AtomicBoolean failed = new AtomicBoolean();
 
     private final Consumer<Throwable> fatal;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private volatile boolean stopping;
     private volatile long slowCallNanos;
 
@@ -186,7 +186,7 @@ public final class Engine implements RaftReceiver {
         this.release = environment.release();
         this.time = environment.time();
         this.transport = environment.link();
-        this.nodeMetrics = environment.meters();
+        this.metrics = environment.metrics();
         this.fatal = environment.fatal();
         this.memberId = result.memberId();
         this.clusterId = result.clusterId();
@@ -221,7 +221,7 @@ public final class Engine implements RaftReceiver {
                 environment.logLimits().unwrittenBytes(),
                 walRetention::maxUnappliedBytes,
                 this::appendMustWait);
-        this.reads = new LinearizableReads(environment.reading(), nodeMetrics);
+        this.reads = new LinearizableReads(environment.reading(), metrics);
         this.peerReleases = new PeerReleases(
                 memberId,
                 members::now,
@@ -270,7 +270,7 @@ public final class Engine implements RaftReceiver {
                 walEffects,
                 transport,
                 time,
-                nodeMetrics,
+                metrics,
                 proposer.syncs());
         this.committer = committer(result, environment);
         this.diskStallStepDown = new DiskStallStepDown(
@@ -313,7 +313,7 @@ public final class Engine implements RaftReceiver {
         return new RaftLoop(
                 started,
                 new RaftEffects(
-                        loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, nodeMetrics),
+                        loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, metrics),
                 inboundFilter,
                 this::writesMustWait,
                 reads,
@@ -321,7 +321,7 @@ public final class Engine implements RaftReceiver {
                 ids,
                 time,
                 config,
-                nodeMetrics);
+                metrics);
     }
 
     private Applier applier(Bootstrap.Result result, LogLimits logLimits) {
@@ -342,8 +342,9 @@ public final class Engine implements RaftReceiver {
                         proposer,
                         backgroundTasks,
                         removalHandler,
-                        nodeMetrics),
+                        metrics),
                 time,
+                metrics,
                 config,
                 membershipLogger,
                 new SnapshotInstaller(result.disk(), result.snapshots(), machine, membershipLogger),
@@ -367,7 +368,7 @@ public final class Engine implements RaftReceiver {
                 config,
                 environment.sizes().compactingNanos(),
                 time,
-                nodeMetrics,
+                metrics,
                 new CommitEffects(
                         loops,
                         transport,
@@ -427,8 +428,8 @@ public final class Engine implements RaftReceiver {
         return catchUp;
     }
 
-    public NodeMetrics meters() {
-        return nodeMetrics;
+    public Metrics metrics() {
+        return metrics;
     }
 
     public TimeSource time() {
@@ -906,7 +907,7 @@ public final class Engine implements RaftReceiver {
     /// Called every 500 ms.
     public void sweep() {
         long now = time.nanos();
-        proposer.expire(now, timeoutClassifier::why, nodeMetrics::proposalFailed);
+        proposer.expire(now, timeoutClassifier::why, metrics.server.proposalsFailed::increment);
         reads.expire(now);
         transfers.expire(now);
         replayProgress.sample(status().commit(), applier.appliedIndex());

@@ -2,6 +2,7 @@ package dev.cetera.node.engine;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.raft.LeaderTransfers;
@@ -12,7 +13,6 @@ import dev.cetera.node.raft.WalReader;
 import dev.cetera.node.raft.WalWriter;
 import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.Message;
@@ -31,7 +31,7 @@ final class RaftEffects implements RaftLoop.Effects {
     private final TimeoutClassifier timeoutClassifier;
     private final LeaderTransfers transfers;
     private final PendingSnapshots pendingSnapshots;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
 
     RaftEffects(
             Loops loops,
@@ -41,7 +41,7 @@ final class RaftEffects implements RaftLoop.Effects {
             TimeoutClassifier timeoutClassifier,
             LeaderTransfers transfers,
             PendingSnapshots pendingSnapshots,
-            NodeMetrics nodeMetrics) {
+            Metrics metrics) {
         this.loops = loops;
         this.transport = transport;
         this.time = time;
@@ -49,7 +49,7 @@ final class RaftEffects implements RaftLoop.Effects {
         this.timeoutClassifier = timeoutClassifier;
         this.transfers = transfers;
         this.pendingSnapshots = pendingSnapshots;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
     }
 
     @Override
@@ -88,7 +88,7 @@ final class RaftEffects implements RaftLoop.Effects {
 
     @Override
     public void refused(long requestId, Refusal why) {
-        nodeMetrics.proposalFailed();
+        metrics.server.proposalsFailed.increment();
         proposer.refuse(requestId, why);
     }
 
@@ -104,7 +104,7 @@ final class RaftEffects implements RaftLoop.Effects {
 
     @Override
     public void abandonBefore(long term) {
-        proposer.abandonBefore(term, nodeMetrics::proposalFailed);
+        proposer.abandonBefore(term, metrics.server.proposalsFailed::increment);
     }
 
     @Override
@@ -117,7 +117,8 @@ final class RaftEffects implements RaftLoop.Effects {
             timeoutClassifier.becameLeader(time.nanos());
         }
         if (now.leader() != 0 && now.leader() != before.leader()) {
-            nodeMetrics.leaderChanged();
+            metrics.server.leaderChanges.increment();
+            metrics.v2.appends.leaderChanged();
             transfers.changed(now);
         }
     }

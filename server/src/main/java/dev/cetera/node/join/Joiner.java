@@ -20,7 +20,6 @@ import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.bootstrap.NewDirectory;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.raft.HardState;
 import dev.cetera.schema.Bucket;
@@ -33,6 +32,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -55,12 +55,16 @@ public final class Joiner {
             WalOptions walOptions,
             TimeSource time,
             RandomGenerator random,
-            NodeMetrics metrics,
+            Consumer<AutopilotAction> onAction,
             Signer signer) {
         /// Creates the environment of a member without a certificate.
         public Environment(
-                Disk disk, WalOptions walOptions, TimeSource time, RandomGenerator random, NodeMetrics metrics) {
-            this(disk, walOptions, time, random, metrics, request -> request);
+                Disk disk,
+                WalOptions walOptions,
+                TimeSource time,
+                RandomGenerator random,
+                Consumer<AutopilotAction> onAction) {
+            this(disk, walOptions, time, random, onAction, request -> request);
         }
     }
 
@@ -332,7 +336,7 @@ public final class Joiner {
 
     private void bootstrap(InitialCluster.Resolved cluster) throws IOException {
         AutopilotAction.BOOTSTRAP.record(
-                environment.metrics(),
+                environment.onAction(),
                 "bootstrapping cluster " + MemberId.text(cluster.clusterId())
                         + ", because all initial members are empty");
         new ClusterHistory(cluster.clusterId(), List.of(), List.of(ClusterHistory.tokenHash(config.clusterToken())))
@@ -348,7 +352,7 @@ public final class Joiner {
         if (!damage.isEmpty()) {
             store(List.of(), true);
             AutopilotAction.SET_ASIDE.record(
-                    environment.metrics(),
+                    environment.onAction(),
                     "moving " + config.memberDir() + " to " + Damage.copyDir(config)
                             + ", because the cluster has replaced this damaged member");
             Damage.setAside(disk, config, environment.time().unixNanos());
@@ -359,7 +363,7 @@ public final class Joiner {
         history.with(new ClusterHistory(plan.cluster().clusterId(), List.of(), List.of()))
                 .write(disk, config.memberDir());
         AutopilotAction.JOIN.record(
-                environment.metrics(),
+                environment.onAction(),
                 "starting as member " + MemberId.text(plan.id()) + ", which cluster "
                         + MemberId.text(plan.cluster().clusterId()) + " has added");
         directory.join(plan.id(), plan.cluster().clusterId(), plan.release());

@@ -8,10 +8,10 @@ import dev.cetera.apply.Alarms;
 import dev.cetera.lease.Lessor;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.spi.NodeMetrics;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,7 +39,7 @@ public final class LeaseExpiry {
     private final Alarms alarms;
     private final Proposer proposer;
     private final TimeSource time;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final AtomicLong nextFailureLogNanos;
 
     /// Expired leases whose revocation is in flight.
@@ -48,12 +48,12 @@ public final class LeaseExpiry {
     /// The term in which this member is the lease primary, or 0 if it is not.
     private volatile long term;
 
-    public LeaseExpiry(Lessor lessor, Alarms alarms, Proposer proposer, TimeSource time, NodeMetrics nodeMetrics) {
+    public LeaseExpiry(Lessor lessor, Alarms alarms, Proposer proposer, TimeSource time, Metrics metrics) {
         this.lessor = lessor;
         this.alarms = alarms;
         this.proposer = proposer;
         this.time = time;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
         this.nextFailureLogNanos = new AtomicLong(time.nanos());
     }
 
@@ -94,7 +94,7 @@ public final class LeaseExpiry {
                     return;
                 }
                 revoking.remove(lease);
-                nodeMetrics.leaseExpired();
+                metrics.server.leaseExpired.increment();
             }
 
             @Override

@@ -4,9 +4,9 @@ import dev.cetera.api.Refusal;
 import dev.cetera.lease.Lessor;
 import dev.cetera.lease.RenewResult;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.NodeMetrics;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,7 +20,7 @@ public final class LeaseRenewer {
     private final Lessor lessor;
     private final LeaseCheckpointer checkpointer;
     private final TimeSource time;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final long timeoutNanos;
     private final Consumer<Callback<Long>> linearize;
     private final Set<LeadershipCheck> leadershipChecks = ConcurrentHashMap.newKeySet();
@@ -37,8 +37,8 @@ public final class LeaseRenewer {
             TimeSource time,
             MemberConfig config,
             Consumer<Callback<Long>> linearize,
-            NodeMetrics nodeMetrics) {
-        this.nodeMetrics = nodeMetrics;
+            Metrics metrics) {
+        this.metrics = metrics;
         this.lessor = lessor;
         this.checkpointer = checkpointer;
         this.time = time;
@@ -109,7 +109,7 @@ public final class LeaseRenewer {
         long term = checkpointer.term();
         switch (lessor.renew(lease, now, deadlineNanos)) {
             case RenewResult.Renewed(long ttlSeconds) -> {
-                nodeMetrics.leaseRenewed();
+                metrics.requests.leasesRenewed.increment();
                 checkpointer.clear(lease, term, ttlSeconds, callback);
             }
             case RenewResult.NotFound() -> callback.done(0L);

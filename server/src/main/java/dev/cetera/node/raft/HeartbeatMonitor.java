@@ -2,7 +2,7 @@ package dev.cetera.node.raft;
 
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
-import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.raft.Message;
 import java.util.HashMap;
 import java.util.List;
@@ -15,12 +15,12 @@ final class HeartbeatMonitor {
     private static final Log LOG = Log.of("etcdserver");
 
     private final int heartbeatMillis;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final Map<Long, Long> lastNanos = new HashMap<>();
 
-    HeartbeatMonitor(int heartbeatMillis, NodeMetrics nodeMetrics) {
+    HeartbeatMonitor(int heartbeatMillis, Metrics metrics) {
         this.heartbeatMillis = heartbeatMillis;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
     }
 
     /// Discards the recorded send times. Called when leadership begins or ends.
@@ -36,7 +36,7 @@ final class HeartbeatMonitor {
             var before = lastNanos.put(message.to(), nowNanos);
             long late = before == null ? 0 : nowNanos - before - 2_000_000L * heartbeatMillis;
             if (late > 0) {
-                nodeMetrics.heartbeatLate();
+                metrics.server.heartbeatSendFailures.increment();
                 LOG.warning("failed to send out heartbeat on time (exceeded the "
                         + GoDuration.text(1_000_000L * heartbeatMillis) + " timeout for " + GoDuration.text(late)
                         + ", to " + Long.toHexString(message.to()) + ")");

@@ -2,8 +2,8 @@ package dev.cetera.node.raft;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.logs.Log;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
-import dev.cetera.node.spi.NodeMetrics;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -52,7 +52,7 @@ public final class LinearizableReads {
     private record Confirmed(long index, List<Waiter> readers) {}
 
     private final Executor reading;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private List<Waiter> arrived = new ArrayList<>();
 
     /// The rounds in flight, in the order of their first request.
@@ -67,9 +67,9 @@ public final class LinearizableReads {
     /// Creates the tracker.
     ///
     /// @param reading runs the callbacks
-    public LinearizableReads(Executor reading, NodeMetrics nodeMetrics) {
+    public LinearizableReads(Executor reading, Metrics metrics) {
         this.reading = reading;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
     }
 
     /// Registers a read. Returns true if it is the first of a new round, in which case the caller must arrange for
@@ -118,7 +118,7 @@ public final class LinearizableReads {
     /// still valid, because a quorum confirmed its leadership after the request.
     synchronized void newLeader() {
         if (!inFlight.isEmpty()) {
-            nodeMetrics.readIndexFailed();
+            metrics.server.readIndexFailed.increment();
         }
         inFlight.forEach(round -> round.requestedNanos -= RETRY_NANOS);
     }
@@ -215,7 +215,7 @@ public final class LinearizableReads {
             count -= expired.size();
         }
         if (readIndexTimedOut) {
-            nodeMetrics.readIndexSlow();
+            metrics.server.slowReadIndex.increment();
             LOG.warning("timed out waiting for read index response (local node might have slow network)");
         }
         refuse(expired, Refusal.TIMED_OUT);

@@ -4,10 +4,10 @@ import dev.cetera.api.Refusal;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.raft.ConfState;
@@ -192,7 +192,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             RequestIdGenerator ids,
             TimeSource time,
             MemberConfig config,
-            NodeMetrics nodeMetrics) {
+            Metrics metrics) {
         this.raft = raft;
         this.effects = effects;
         this.inboundFilter = inboundFilter;
@@ -204,7 +204,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.fastForward = config.fastForwardElection();
         this.electionTicks = config.electionTicks();
         this.requestNanos = config.requestTimeoutNanos();
-        this.heartbeatMonitor = new HeartbeatMonitor(config.tickMillis(), nodeMetrics);
+        this.heartbeatMonitor = new HeartbeatMonitor(config.tickMillis(), metrics);
         this.status = raft.status();
         this.confState = raft.confState();
         this.soleVoterCommit = new SoleVoterCommit(status.lastIndex());

@@ -4,7 +4,7 @@ import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
-import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.HardState;
 import dev.cetera.raft.Message;
@@ -57,7 +57,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     private final Effects effects;
     private final RaftTransport transport;
     private final TimeSource time;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final SyncHistory syncs;
 
     /// The index of the newest snapshot that the WAL records.
@@ -75,7 +75,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             Effects effects,
             RaftTransport transport,
             TimeSource time,
-            NodeMetrics nodeMetrics,
+            Metrics metrics,
             SyncHistory syncs) {
         this.syncs = syncs;
         this.wal = wal;
@@ -84,7 +84,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         this.effects = effects;
         this.transport = transport;
         this.time = time;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
     }
 
     /// Returns whether the last write is still buffered in memory, because it changed only the commit index.
@@ -131,11 +131,11 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         if (sync) {
             long startNanos = time.nanos();
             wal.flush();
-            nodeMetrics.walWritten(time.nanos() - startNanos);
+            metrics.disk.walWrite.observeNanos(time.nanos() - startNanos);
             wal.sync();
             buffered = false;
             long took = time.nanos() - startNanos;
-            nodeMetrics.walSynced(took);
+            metrics.disk.walSync.observeNanos(took);
             if (lastIndex > 0) {
                 syncs.add(new SyncHistory.Sync(lastIndex, startNanos, startNanos + took));
             }

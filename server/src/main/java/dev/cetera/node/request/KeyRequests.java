@@ -18,6 +18,7 @@ import dev.cetera.apply.RangeRequests;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeBatch;
 import dev.cetera.mvcc.RangeCursor;
@@ -28,7 +29,6 @@ import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SortMemory;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.apply.SlowRequestLogger;
-import dev.cetera.node.spi.NodeMetrics;
 import java.io.IOException;
 import java.util.stream.Stream;
 
@@ -48,7 +48,7 @@ final class KeyRequests {
     private final BlockingExecutor work;
     private final CursorResponses responses;
     private final TimeSource time;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final SlowRequestLogger slowRequests;
 
     KeyRequests(
@@ -57,7 +57,7 @@ final class KeyRequests {
             RaftRequests requests,
             BlockingExecutor work,
             TimeSource time,
-            NodeMetrics nodeMetrics,
+            Metrics metrics,
             SlowRequestLogger slowRequests) {
         this.machine = machine;
         this.store = machine.store();
@@ -66,7 +66,7 @@ final class KeyRequests {
         this.responses =
                 new CursorResponses(sortMemory, work, time, store.limits().listedBytes());
         this.time = time;
-        this.nodeMetrics = nodeMetrics;
+        this.metrics = metrics;
         this.slowRequests = slowRequests;
     }
 
@@ -75,9 +75,9 @@ final class KeyRequests {
         var instrumented = new Callback<RawRangeResponse>() {
             @Override
             public void done(RawRangeResponse found) {
-                nodeMetrics.requestCompleted("Range", true, time.nanos() - startNanos);
+                metrics.requests.completed("Range", true, time.nanos() - startNanos);
                 callback.done(found);
-                nodeMetrics.ranged();
+                metrics.mvcc.ranges.increment();
                 long slow = slowNanos(startNanos);
                 if (slow > 0) {
                     slowRequests.tellOfSlowRange(slow, request, found);
@@ -86,7 +86,7 @@ final class KeyRequests {
 
             @Override
             public void refused(Refusal why) {
-                nodeMetrics.requestCompleted("Range", false, time.nanos() - startNanos);
+                metrics.requests.completed("Range", false, time.nanos() - startNanos);
                 callback.refused(why);
                 long slow = slowNanos(startNanos);
                 if (slow > 0) {
@@ -107,7 +107,7 @@ final class KeyRequests {
         if (!slowRequests.isSlow(took)) {
             return 0;
         }
-        nodeMetrics.requestSlow();
+        metrics.server.slowApply.increment();
         return took;
     }
 
@@ -124,7 +124,7 @@ final class KeyRequests {
     }
 
     private Callback<RawRangeResponse> timedRead(Callback<RawRangeResponse> callback) {
-        return new TimedCallback<>(callback, time, nodeMetrics::rangeRead);
+        return new TimedCallback<>(callback, time, metrics.requests::rangeRead);
     }
 
     private static boolean mayBeLarge(RangeRequest request) {
@@ -206,7 +206,7 @@ final class KeyRequests {
             return;
         }
         var timed = new TimedCallback<>(
-                callback, time, (success, nanos) -> nodeMetrics.requestCompleted("ReadonlyTxn", success, nanos));
+                callback, time, (success, nanos) -> metrics.requests.completed("ReadonlyTxn", success, nanos));
         if (isSerializable(request)) {
             read(authorizer, request, timed);
         } else {
@@ -343,7 +343,11 @@ final class KeyRequests {
             var rest = response.rest();
             var closing = rest == null ? callback : CursorResponses.onFailure(rest::close, callback);
             authorizer.leave(under, needs -> needs.txn(request), closing, response);
-            nodeMetrics.transacted(response.message().getResponsesCount());
+            int ranges = response.message().getResponsesCount();
+            metrics.mvcc.ranges.add(ranges);
+            if (ranges > 1) {
+                metrics.mvcc.txns.increment();
+            }
             long slow = slowNanos(startNanos);
             if (slow > 0) {
                 slowRequests.tellOfSlowTxn(slow, request, response);

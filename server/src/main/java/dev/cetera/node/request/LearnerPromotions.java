@@ -140,14 +140,14 @@ final class LearnerPromotions {
         return new Callback<>() {
             @Override
             public void done(T value) {
-                engine.meters().learnerPromoted();
+                engine.metrics().learners.promotions.increment();
                 callback.done(value);
             }
 
             @Override
             public void refused(Refusal why) {
                 if (why != Refusal.NOT_LEADER) {
-                    engine.meters().learnerPromotionFailed(why.text());
+                    engine.metrics().learners.promotionFailed(why.text());
                 }
                 callback.refused(why);
             }

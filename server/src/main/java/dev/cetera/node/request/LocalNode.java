@@ -131,7 +131,7 @@ public final class LocalNode implements Node {
                         requests,
                         work,
                         engine.time(),
-                        engine.meters(),
+                        engine.metrics(),
                         new SlowRequestLogger(engine.config().slowApplyNanos())),
                 new LeaseRequests(engine, requests, work),
                 new MaintenanceRequests(engine, requests, keyHashes, maintenance),

@@ -112,16 +112,16 @@ final class MaintenanceRequests {
     void defragment(Callback<DefragmentResponse> callback) {
         write("defragment the storage backend", callback, () -> {
             long began = engine.time().nanos();
-            engine.meters().defragmenting(true);
+            engine.metrics().disk.defragInFlight.set(1);
             try {
                 engine.machine().backend().defragment();
             } catch (ClosedChannelException _) {
                 callback.refused(Refusal.STOPPED);
                 return;
             } finally {
-                engine.meters().defragmenting(false);
+                engine.metrics().disk.defragInFlight.set(0);
             }
-            engine.meters().defragmented(engine.time().nanos() - began);
+            engine.metrics().disk.backendDefrag.observeNanos(engine.time().nanos() - began);
             callback.done(DefragmentResponse.getDefaultInstance());
         });
     }
@@ -130,7 +130,7 @@ final class MaintenanceRequests {
         write("hash the storage backend", callback, () -> {
             long began = engine.time().nanos();
             int hash = engine.machine().backend().hash();
-            engine.meters().hashed(engine.time().nanos() - began);
+            engine.metrics().mvcc.hash.observeNanos(engine.time().nanos() - began);
             callback.done(HashResponse.newBuilder().setHash(hash).build());
         });
     }
@@ -145,7 +145,7 @@ final class MaintenanceRequests {
         keyHashes.later(callback, () -> {
             long began = engine.time().nanos();
             var hash = engine.machine().hashKv(revision, engine.usableVersion());
-            engine.meters().hashedKeys(engine.time().nanos() - began);
+            engine.metrics().mvcc.hashRevision.observeNanos(engine.time().nanos() - began);
             switch (hash) {
                 case Outcome.Done<KvHash>(var found)
                 when forPeer && found.ambiguous() && engine.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED) ->

@@ -40,7 +40,7 @@ final class RaftRequests {
                 new TimedCallback<>(
                         callback,
                         engine.time(),
-                        (success, nanos) -> engine.meters().requestCompleted(operation, success, nanos)));
+                        (success, nanos) -> engine.metrics().requests.completed(operation, success, nanos)));
     }
 
     private <T> void propose(

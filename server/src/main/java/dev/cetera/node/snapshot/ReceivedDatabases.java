@@ -8,10 +8,10 @@ import dev.cetera.disk.Disk;
 import dev.cetera.index.IncomingRuns;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.CatchUpProgress.Phase;
 import dev.cetera.node.spi.NodeEnvironment;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.TransferManifest;
@@ -85,7 +85,7 @@ public final class ReceivedDatabases {
     private final IncomingRuns runs;
     private final ResumableTransfers resumable;
     private final TimeSource time;
-    private final NodeMetrics nodeMetrics;
+    private final Metrics metrics;
     private final CatchUpProgress progress;
 
     /// Creates the manager.
@@ -98,7 +98,7 @@ public final class ReceivedDatabases {
             Predicate<Message.InstallSnapshot> raft,
             NodeEnvironment environment) {
         this.time = environment.time();
-        this.nodeMetrics = environment.meters();
+        this.metrics = environment.metrics();
         this.progress = environment.catchUp();
         this.disk = disk;
         this.snapshots = snapshots;
@@ -266,7 +266,8 @@ public final class ReceivedDatabases {
 
         final void check(Path path, long writtenNanos) throws IOException {
             long now = time.nanos();
-            nodeMetrics.databaseReceived(now - writtenNanos, now - startNanos);
+            metrics.disk.receivedSnapshotSync.observeNanos(now - writtenNanos);
+            metrics.disk.receivedSnapshotSave.observeNanos(now - startNanos);
             ReceivedState.check(disk, path, message.snapshot(), done -> progress.update(Phase.VERIFICATION, done));
         }
 

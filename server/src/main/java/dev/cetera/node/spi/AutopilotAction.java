@@ -1,7 +1,9 @@
 package dev.cetera.node.spi;
 
 import dev.cetera.logs.Log;
+import dev.cetera.metrics.Metrics;
 import java.util.Locale;
+import java.util.function.Consumer;
 
 /// An action of autopilot, as it is logged and counted.
 public enum AutopilotAction {
@@ -26,8 +28,13 @@ public enum AutopilotAction {
     /// Logs the action and counts it.
     ///
     /// @param description what is done, and why
-    public void record(NodeMetrics metrics, String description) {
+    public void record(Metrics metrics, String description) {
+        record(action -> metrics.cluster.autopilotActed(action.label()), description);
+    }
+
+    /// Like [#record(Metrics, String)], before the member and its metrics exist.
+    public void record(Consumer<AutopilotAction> counter, String description) {
         LOG.notice("autopilot is " + description);
-        metrics.autopilotActed(this);
+        counter.accept(this);
     }
 }

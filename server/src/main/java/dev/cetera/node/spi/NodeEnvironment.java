@@ -3,6 +3,7 @@ package dev.cetera.node.spi;
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.token.TokenProvider;
 import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Releases;
@@ -18,6 +19,7 @@ public final class NodeEnvironment {
     private final TimeSource time;
     private final RaftTransport transport;
     private final PeerClient peerClient;
+    private final Metrics metrics;
     private final long seed;
     private final Consumer<Throwable> fatal;
 
@@ -27,7 +29,6 @@ public final class NodeEnvironment {
     private NodeLimits nodeLimits = NodeLimits.DEFAULTS;
     private TokenProvider tokenProvider = TokenProvider.none();
     private PasswordHasher passwordHasher = new Bcrypt(Bcrypt.COST, new SecureRandom());
-    private NodeMetrics nodeMetrics = NodeMetrics.NONE;
     private UnaryOperator<String> resolve = url -> url;
     private CatchUpProgress catchUp;
     private Executor reading = Runnable::run;
@@ -38,10 +39,16 @@ public final class NodeEnvironment {
     private Runnable removed = () -> {};
 
     private NodeEnvironment(
-            TimeSource time, RaftTransport transport, PeerClient peerClient, long seed, Consumer<Throwable> fatal) {
+            TimeSource time,
+            RaftTransport transport,
+            PeerClient peerClient,
+            Metrics metrics,
+            long seed,
+            Consumer<Throwable> fatal) {
         this.time = time;
         this.transport = transport;
         this.peerClient = peerClient;
+        this.metrics = metrics;
         this.seed = seed;
         this.fatal = fatal;
         this.catchUp = new CatchUpProgress(time);
@@ -55,19 +62,23 @@ public final class NodeEnvironment {
     /// @param seed seeds the election timeouts
     /// @param fatal called once if the member cannot continue; the owner must stop it at once
     public static NodeEnvironment of(
-            TimeSource time, RaftTransport transport, PeerClient peerClient, long seed, Consumer<Throwable> fatal) {
-        return new NodeEnvironment(time, transport, peerClient, seed, fatal);
+            TimeSource time,
+            RaftTransport transport,
+            PeerClient peerClient,
+            Metrics metrics,
+            long seed,
+            Consumer<Throwable> fatal) {
+        return new NodeEnvironment(time, transport, peerClient, metrics, seed, fatal);
     }
 
     private NodeEnvironment with(Consumer<NodeEnvironment> change) {
-        var other = new NodeEnvironment(time, transport, peerClient, seed, fatal);
+        var other = new NodeEnvironment(time, transport, peerClient, metrics, seed, fatal);
         other.release = release;
         other.walOptions = walOptions;
         other.logLimits = logLimits;
         other.nodeLimits = nodeLimits;
         other.tokenProvider = tokenProvider;
         other.passwordHasher = passwordHasher;
-        other.nodeMetrics = nodeMetrics;
         other.resolve = resolve;
         other.catchUp = catchUp;
         other.reading = reading;
@@ -113,11 +124,6 @@ public final class NodeEnvironment {
     /// Sets the object in which the member records how far it has caught up, from before its files are opened.
     public NodeEnvironment withCatchUp(CatchUpProgress progress) {
         return with(other -> other.catchUp = progress);
-    }
-
-    /// Sets the metrics listener.
-    public NodeEnvironment withMeters(NodeMetrics some) {
-        return with(other -> other.nodeMetrics = some);
     }
 
     /// Sets the function that replaces a URL's host name with its address. It returns the URL unchanged if the host
@@ -207,8 +213,8 @@ public final class NodeEnvironment {
         return catchUp;
     }
 
-    public NodeMetrics meters() {
-        return nodeMetrics;
+    public Metrics metrics() {
+        return metrics;
     }
 
     public UnaryOperator<String> resolve() {

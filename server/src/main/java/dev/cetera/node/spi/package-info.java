@@ -2,7 +2,7 @@
 ///
 /// Start at [NodeEnvironment], which holds every source of nondeterminism so that the simulator can replace it, and
 /// [MemberConfig]. Raft messages leave through [RaftTransport] and arrive through [RaftReceiver]; [PeerClient] sends
-/// all other peer requests. The member's loops call the transport, the peer client and [NodeMetrics] directly, so
+/// all other peer requests. The member's loops call the transport and the peer client directly, so
 /// implementations must not block.
 @NullMarked
 package dev.cetera.node.spi;

@@ -64,13 +64,13 @@ public final class BackgroundTasks {
                 machine.members()::now,
                 FeatureGate.LEASE_CHECKPOINT.isOn(config.settings()));
         this.leaseRenewer =
-                new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize, around.meters());
+                new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize, around.metrics());
         this.leaderForwarder =
                 new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
         this.leaseRouter =
                 new LeaseRouter(leaseRenewer, leaderForwarder, machine.leases(), around.peers(), time, config);
-        this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.meters());
+        this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.metrics());
         this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer, peerReleases);
         this.attributePublisher = new AttributePublisher(
                 config,

@@ -54,7 +54,7 @@ final class MessageExchange implements Exchange {
     private void rejectUnreadable(String why) {
         cut();
         peerContext.log().merged("failed to read raft message (" + why + ") from " + sender);
-        peerContext.meters().receiveFailed(0);
+        peerContext.metrics().peers.receiveFailed(0);
         responder.refuseAndClose(400, "error reading raft message");
     }
 
@@ -66,13 +66,14 @@ final class MessageExchange implements Exchange {
         } catch (MalformedException malformed) {
             cut();
             peerContext.log().merged("failed to unmarshal raft message (" + malformed.getMessage() + ")");
-            peerContext.meters().receiveFailed(0);
+            peerContext.metrics().peers.receiveFailed(0);
             responder.refuse(400, "error unmarshaling raft message");
             return;
         }
         cut();
         peerContext
-                .meters()
+                .metrics()
+                .peers
                 .received(decoded instanceof Decoded.RaftMessage(Message message) ? message.from() : 0, size);
         switch (peerContext.incoming().take(decoded)) {
             case TAKEN, IGNORED -> responder.noContent();

@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import dev.cetera.cluster.MemberId;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec.Decoded;
@@ -10,7 +11,7 @@ final class MessageReceiver {
     private final RaftReceiver receiver;
     private final MergeLogger log;
     private final MergeLogger serverLog;
-    private final TransportMetrics meters;
+    private final Metrics metrics;
 
     enum Outcome {
         TAKEN,
@@ -22,11 +23,11 @@ final class MessageReceiver {
         NOT_TAKEN
     }
 
-    MessageReceiver(RaftReceiver receiver, MergeLogger log, MergeLogger serverLog, TransportMetrics meters) {
+    MessageReceiver(RaftReceiver receiver, MergeLogger log, MergeLogger serverLog, Metrics metrics) {
         this.receiver = receiver;
         this.log = log;
         this.serverLog = serverLog;
-        this.meters = meters;
+        this.metrics = metrics;
     }
 
     /// Handles a message from the stream of `peer`, which must be its sender or be forwarding another member's request.
@@ -36,7 +37,7 @@ final class MessageReceiver {
                 && !message.isPassedOn()) {
             log.merged("rejected a message from " + MemberId.text(message.from()) + " received on the stream of peer "
                     + MemberId.text(peer));
-            meters.receiveFailed(peer);
+            metrics.peers.receiveFailed(peer);
             return Outcome.REFUSED;
         }
         return take(decoded);
@@ -52,7 +53,7 @@ final class MessageReceiver {
             }
             case Decoded.RaftMessage(Message.InstallSnapshot install) -> {
                 log.merged("rejected a snapshot message without a database from " + MemberId.text(install.from()));
-                meters.receiveFailed(install.from());
+                metrics.peers.receiveFailed(install.from());
                 yield Outcome.REFUSED;
             }
             case Decoded.RaftMessage(Message message) -> deliver(message);
@@ -61,16 +62,16 @@ final class MessageReceiver {
 
     private Outcome deliver(Message message) {
         if (!accepts(message)) {
-            meters.receiveFailed(message.from());
+            metrics.peers.receiveFailed(message.from());
             return Outcome.REFUSED;
         }
         if (receiver.receive(message)) {
             if (message instanceof Message.Append) {
-                meters.appendReceived(OutgoingStream.weight(message));
+                metrics.v2.appends.appendReceived(OutgoingStream.weight(message));
             }
             return Outcome.TAKEN;
         }
-        meters.receiveFailed(message.from());
+        metrics.peers.receiveFailed(message.from());
         return Outcome.NOT_TAKEN;
     }
 

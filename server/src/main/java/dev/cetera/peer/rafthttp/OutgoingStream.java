@@ -50,7 +50,7 @@ final class OutgoingStream {
     interface Sink {
         void written(long bytes);
 
-        /// See [TransportMetrics#appendsSent].
+        /// See [dev.cetera.metrics.AppendStats#appendsSent].
         default void appendsWritten(int count, long bytes, long nanos) {}
 
         /// Reports that the connection was lost. Called at most once, and never after [OutgoingStream#close].

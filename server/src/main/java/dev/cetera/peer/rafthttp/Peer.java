@@ -35,7 +35,7 @@ final class Peer {
                 id,
                 peerContext.time(),
                 peerContext.log(),
-                () -> peerContext.meters().disconnected(id));
+                () -> peerContext.metrics().cluster.disconnected(id));
         picker = new UrlPicker(urls);
         pipeline = new Pipeline(id, status, picker, peerContext, loop);
         appends = new StreamWriter(id, StreamType.APPEND, status, peerContext);
@@ -74,7 +74,7 @@ final class Peer {
 
     private void dropped(String channel) {
         peerContext.inbound().unreachable(id);
-        peerContext.meters().sendFailed(id);
+        peerContext.metrics().peers.sendFailed(id);
         if (status.isActive()) {
             peerContext
                     .log()

@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerHttpClient;
@@ -16,7 +17,7 @@ import java.util.concurrent.Executor;
 record PeerContext(
         RaftReceiver inbound,
         PeerOptions options,
-        TransportMetrics meters,
+        Metrics metrics,
         TimeSource time,
         MergeLogger log,
         Dialer dialer,

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.RaftReceiver;
@@ -47,7 +48,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     private final EventLoops eventLoops;
     private final ClientTls tls;
     private final PeerOptions options;
-    private final TransportMetrics meters;
+    private final Metrics metrics;
     private final TimeSource time;
     private final MergeLogger log;
     private final MergeLogger serverLog;
@@ -77,12 +78,11 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     ///
     /// @param eventLoops the event loops of all connections; their owner closes them after this transport
     /// @param tls the TLS settings for `https` and `unixs` URLs
-    public PeerTransport(
-            EventLoops eventLoops, ClientTls tls, PeerOptions options, TransportMetrics meters, TimeSource time) {
+    public PeerTransport(EventLoops eventLoops, ClientTls tls, PeerOptions options, Metrics metrics, TimeSource time) {
         this.eventLoops = eventLoops;
         this.tls = tls;
         this.options = options;
-        this.meters = meters;
+        this.metrics = metrics;
         this.time = time;
         log = new MergeLogger("rafthttp", time, options.release());
         serverLog = new MergeLogger("etcdserver", time, options.release());
@@ -92,9 +92,9 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
 
     /// Connects to all members and starts accepting their connections. Called once.
     public synchronized void start(RaftReceiver receiver) {
-        var messageReceiver = new MessageReceiver(receiver, log, serverLog, meters);
+        var messageReceiver = new MessageReceiver(receiver, log, serverLog, metrics);
         var dialer = new Dialer(eventLoops, tls, options.dialNanos(), InetAddress::getAllByName, files);
-        peerContext = new PeerContext(receiver, options, meters, time, log, dialer, messageReceiver, files);
+        peerContext = new PeerContext(receiver, options, metrics, time, log, dialer, messageReceiver, files);
         summaries = eventLoops
                 .members()
                 .next()

@@ -90,10 +90,12 @@ final class Pipeline {
             };
             if (failure == null) {
                 status.activate();
-                peerContext.meters().sent(peer, body.length);
+                peerContext.metrics().peers.sent(peer, body.length);
                 if (message instanceof Message.Append) {
                     peerContext
-                            .meters()
+                            .metrics()
+                            .v2
+                            .appends
                             .appendsSent(
                                     peer, 1, body.length, peerContext.time().nanos() - startNanos);
                 }
@@ -107,7 +109,7 @@ final class Pipeline {
 
     private void failed(String why) {
         status.deactivate(CHANNEL_NAME, "write", why);
-        peerContext.meters().sendFailed(peer);
+        peerContext.metrics().peers.sendFailed(peer);
         peerContext.inbound().unreachable(peer);
         if (why.equals(PostResponse.REMOVED)) {
             peerContext.inbound().removed();

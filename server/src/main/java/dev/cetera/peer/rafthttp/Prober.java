@@ -127,7 +127,7 @@ final class Prober {
         }
         if (healthy) {
             // As in etcd, the histogram gets the average, so that its alert does not fire for single slow probes.
-            peerContext.meters().roundTrip(peer, roundTripNanos);
+            peerContext.metrics().peers.roundTrip(peer, roundTripNanos);
         }
         reports = loop.schedule(
                 this::report, healthy ? HEALTHY_REPORT_NANOS : UNHEALTHY_REPORT_NANOS, TimeUnit.NANOSECONDS);

@@ -25,7 +25,7 @@ final class Remote {
                 id,
                 peerContext.time(),
                 peerContext.log(),
-                () -> peerContext.meters().disconnected(id));
+                () -> peerContext.metrics().cluster.disconnected(id));
         pipeline = new Pipeline(id, status, new UrlPicker(urls), peerContext, loop);
     }
 
@@ -40,7 +40,7 @@ final class Remote {
     /// Queues a message or drops it. Nothing is written until [#wake].
     void send(Message message) {
         if (!pipeline.offer(message)) {
-            peerContext.meters().sendFailed(id);
+            peerContext.metrics().peers.sendFailed(id);
             if (status.isActive()) {
                 peerContext
                         .log()

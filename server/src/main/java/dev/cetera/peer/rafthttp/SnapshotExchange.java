@@ -156,7 +156,7 @@ final class SnapshotExchange implements Exchange {
         ended = true;
         releaseMessage();
         peerContext.log().merged(line);
-        peerContext.meters().receiveFailed(0);
+        peerContext.metrics().peers.receiveFailed(0);
         responder.refuse(status, line);
     }
 
@@ -169,7 +169,7 @@ final class SnapshotExchange implements Exchange {
     private void begin(Message.InstallSnapshot install) {
         receiving = true;
         int size = frames.messageLength();
-        peerContext.meters().received(install.from(), size);
+        peerContext.metrics().peers.received(install.from(), size);
         try {
             peerContext.files().execute(() -> receive(install, size));
         } catch (RejectedExecutionException stopping) {
@@ -199,7 +199,7 @@ final class SnapshotExchange implements Exchange {
         var description = "index: " + install.snapshot().meta().index() + ", from: " + Long.toHexString(install.from())
                 + ", raft message size: " + GoHumanize.bytes(messageSize);
         peerContext.log().info("receiving database snapshot [" + description + "]");
-        peerContext.meters().snapshotReceiving(install.from());
+        peerContext.metrics().peers.snapshotReceiveBegan(install.from());
         @Nullable String failure = null;
         boolean aborted = false;
         long bytes = 0;
@@ -220,9 +220,9 @@ final class SnapshotExchange implements Exchange {
         }
         long took = peerContext.time().nanos() - startNanos;
         boolean saved = failure == null && !aborted;
-        peerContext.meters().snapshotReceived(install.from(), saved, took);
+        peerContext.metrics().peers.snapshotReceived(install.from(), saved, took);
         if (saved) {
-            peerContext.meters().received(install.from(), bytes);
+            peerContext.metrics().peers.received(install.from(), bytes);
             peerContext
                     .log()
                     .info("successfully received and saved database snapshot [" + description + ", db size: "

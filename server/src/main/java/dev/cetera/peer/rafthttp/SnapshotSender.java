@@ -63,7 +63,7 @@ final class SnapshotSender {
 
     private void run(OutgoingSnapshot snapshot) {
         long start = peerContext.time().nanos();
-        peerContext.meters().snapshotSending(peer);
+        peerContext.metrics().peers.snapshotSendBegan(peer);
         long index = snapshot.message().snapshot().meta().index();
         int messageSize = MessageCodec.size(snapshot.message());
         long total = messageSize + snapshot.database().size();
@@ -79,11 +79,12 @@ final class SnapshotSender {
                 : deliver(new SnapshotDelivery(snapshot, url, picker, peerContext, loop));
         closeSource(snapshot);
         peerContext
-                .meters()
+                .metrics()
+                .peers
                 .snapshotSent(peer, failure == null, peerContext.time().nanos() - start);
         if (failure == null) {
             status.activate();
-            peerContext.meters().sent(peer, total);
+            peerContext.metrics().peers.sent(peer, total);
             peerContext.inbound().snapshotDelivered(peer, true);
             peerContext
                     .log()
@@ -103,7 +104,7 @@ final class SnapshotSender {
             picker.unreachable(url);
         }
         status.deactivate(CHANNEL_NAME, "post", failure);
-        peerContext.meters().sendFailed(peer);
+        peerContext.metrics().peers.sendFailed(peer);
         peerContext.inbound().unreachable(peer);
         peerContext.inbound().snapshotDelivered(peer, false);
     }

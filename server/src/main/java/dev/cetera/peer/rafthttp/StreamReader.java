@@ -210,7 +210,7 @@ final class StreamReader {
         }
 
         private void frames(FrameReader reader, ByteBuf bytes) {
-            peerContext.meters().received(peer, bytes.readableBytes());
+            peerContext.metrics().peers.received(peer, bytes.readableBytes());
             try {
                 reader.read(bytes, this::deliver);
             } catch (MalformedException malformed) {

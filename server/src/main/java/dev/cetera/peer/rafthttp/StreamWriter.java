@@ -67,12 +67,12 @@ final class StreamWriter {
         stream.start(new OutgoingStream.Sink() {
             @Override
             public void written(long bytes) {
-                peerContext.meters().sent(peer, bytes);
+                peerContext.metrics().peers.sent(peer, bytes);
             }
 
             @Override
             public void appendsWritten(int count, long bytes, long nanos) {
-                peerContext.meters().appendsSent(peer, count, bytes, nanos);
+                peerContext.metrics().v2.appends.appendsSent(peer, count, bytes, nanos);
             }
 
             @Override

@@ -12,6 +12,7 @@ import dev.cetera.disk.LockedException;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.logs.LogLines;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.engine.SteppedEngine.Settings;
@@ -124,7 +125,13 @@ class BootstrapTest {
         var disk = new FakeDisk(1);
         var log = Path.of("/logs/etcd/one");
         var config = Settings.DEFAULTS.config("one", "http://127.0.0.1:2380", log);
-        var around = NodeEnvironment.of(TimeSource.system(), RaftTransport.NONE, PeerClient.NONE, 1, _ -> {})
+        var around = NodeEnvironment.of(
+                        TimeSource.system(),
+                        RaftTransport.NONE,
+                        PeerClient.NONE,
+                        new Metrics(Metrics.Detail.BASIC),
+                        1,
+                        _ -> {})
                 .withWalOptions(new WalOptions(20_000));
         Bootstrap.open(disk, config, _ -> {}, around).close();
         for (int outcome = 0; outcome < 20; outcome++) {

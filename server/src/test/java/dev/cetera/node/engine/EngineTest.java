@@ -19,7 +19,6 @@ import dev.cetera.node.engine.Engine.Stage;
 import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.node.engine.SteppedEngine.Settings;
 import dev.cetera.node.spi.LogLimits;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.util.List;
@@ -450,19 +449,12 @@ class EngineTest {
 
     @Test
     void aRequestWhoseTimeIsOverCountsAsFailed() throws Exception {
-        int[] failed = {0};
-        var meters = new NodeMetrics() {
-            @Override
-            public void proposalFailed() {
-                failed[0]++;
-            }
-        };
-        try (var member = new SteppedEngine(disk, Settings.DEFAULTS, _ -> {}, around -> around.withMeters(meters))) {
+        try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
             var put = member.put("key", "value");
             member.pass(8_000);
             member.engine.sweep();
             assertThat(put.refusals).hasSize(1);
-            assertThat(failed[0]).isEqualTo(1);
+            assertThat(member.engine.metrics().server.proposalsFailed.value()).isEqualTo(1);
         }
     }
 

@@ -9,6 +9,7 @@ import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Outcome;
@@ -128,7 +129,8 @@ public final class InMemoryCluster implements AutoCloseable {
                             restartedAt.add(revision);
                         }
                     },
-                    NodeEnvironment.of(time, new Wire(this), peerClient, 1, fatal::add)
+                    NodeEnvironment.of(
+                                    time, new Wire(this), peerClient, new Metrics(Metrics.Detail.BASIC), 1, fatal::add)
                             .withResolve(resolve)
                             .withWalOptions(walOptions)
                             .withLogLimits(logLimits)

@@ -324,9 +324,10 @@ class ReceivedSnapshotTest {
     @Test
     void theMetersAreToldWhenItIsInstalled() throws Exception {
         member.receive();
-        assertThat(member.installing).isEmpty();
+        assertThat(member.installing).containsOnly(0.0);
         member.settle();
-        assertThat(member.installing).containsExactly(true, false);
+        assertThat(member.installing).endsWith(1.0);
+        assertThat(member.metrics.server.snapshotApplyInProgress.value()).isZero();
     }
 
     @Test

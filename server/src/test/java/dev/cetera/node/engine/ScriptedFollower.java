@@ -2,12 +2,12 @@ package dev.cetera.node.engine;
 
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.NodeLimits;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
@@ -147,6 +147,7 @@ final class ScriptedFollower implements AutoCloseable {
         @Override
         public void members(Membership now) {
             told.add(now);
+            installing.add(metrics.server.snapshotApplyInProgress.value());
         }
 
         @Override
@@ -162,8 +163,10 @@ final class ScriptedFollower implements AutoCloseable {
     final List<Membership> told = new ArrayList<>();
     final List<Throwable> fatal = new ArrayList<>();
 
-    /// Whether a snapshot is being installed, each time that this changes.
-    final List<Boolean> installing = new ArrayList<>();
+    final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
+
+    /// The gauge `etcd_server_snapshot_apply_in_progress_total` at each change of the transport's members.
+    final List<Double> installing = new ArrayList<>();
 
     /// The highest index that it has promised to keep.
     long acknowledged;
@@ -179,14 +182,8 @@ final class ScriptedFollower implements AutoCloseable {
                 disk,
                 scene.config(),
                 _ -> {},
-                NodeEnvironment.of(time, new Ears(), PeerClient.NONE, 1, fatal::add)
+                NodeEnvironment.of(time, new Ears(), PeerClient.NONE, metrics, 1, fatal::add)
                         .withWalOptions(new WalOptions(20_000))
-                        .withMeters(new NodeMetrics() {
-                            @Override
-                            public void installing(boolean underWay) {
-                                installing.add(underWay);
-                            }
-                        })
                         .withContinueSoon(() -> compactionDue = true));
         engine.tick();
     }

@@ -10,6 +10,7 @@ import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.config.Retention;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
@@ -158,7 +159,13 @@ public final class SteppedEngine implements AutoCloseable {
                 disk,
                 settings.config(),
                 watchers,
-                more.apply(NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, 1, fatal::add)
+                more.apply(NodeEnvironment.of(
+                                time,
+                                RaftTransport.NONE,
+                                PeerClient.NONE,
+                                new Metrics(Metrics.Detail.BASIC),
+                                1,
+                                fatal::add)
                         .withWalOptions(new WalOptions(20_000))
                         .withContinueSoon(() -> compactionDue = true)
                         .withPublished(() -> published++)));

@@ -15,7 +15,6 @@ import dev.cetera.disk.OpenMode;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
@@ -128,7 +127,7 @@ class JoinerTest {
             }
         };
         leader.requests.clear();
-        var environment = new Joiner.Environment(disk, new WalOptions(4096), time, random, NodeMetrics.NONE);
+        var environment = new Joiner.Environment(disk, new WalOptions(4096), time, random, _ -> {});
         return Objects.requireNonNull(Joiner.open(config, environment, damage));
     }
 

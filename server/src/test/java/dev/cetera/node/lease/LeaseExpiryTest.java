@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.raft.RequestIdGenerator;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.version.Releases;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +34,8 @@ class LeaseExpiryTest {
                     _ -> {},
                     () -> true,
                     () -> Releases.DEFAULT);
-            var expiry = new LeaseExpiry(machine.leases(), machine.alarms(), behind, time, NodeMetrics.NONE);
+            var expiry = new LeaseExpiry(
+                    machine.leases(), machine.alarms(), behind, time, new Metrics(Metrics.Detail.BASIC));
             expiry.promoted(1);
             for (int second = 1; second <= 2; second++) {
                 expiry.revokeEnded(time.nanos());

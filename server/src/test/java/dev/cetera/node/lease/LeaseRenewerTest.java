@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.spi.NodeMetrics;
 import java.util.ArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class LeaseRenewerTest {
                     member.time(),
                     SteppedEngine.Settings.DEFAULTS.config(),
                     _ -> {},
-                    NodeMetrics.NONE);
+                    new Metrics(Metrics.Detail.BASIC));
             var refused = new ArrayList<Integer>();
             for (int i = 0; i < 32; i++) {
                 int number = i;

@@ -2,22 +2,18 @@ package dev.cetera.node.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.metrics.Counter;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.raft.Message;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class HeartbeatMonitorTest {
     private static final long MILLI = 1_000_000;
 
-    private final AtomicInteger late = new AtomicInteger();
-    private final HeartbeatMonitor pace = new HeartbeatMonitor(100, new NodeMetrics() {
-        @Override
-        public void heartbeatLate() {
-            late.incrementAndGet();
-        }
-    });
+    private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
+    private final Counter late = metrics.server.heartbeatSendFailures;
+    private final HeartbeatMonitor pace = new HeartbeatMonitor(100, metrics);
 
     private void beat(long to, long millis) {
         pace.sent(List.of(new Message.Heartbeat(to, 1, 1, 0, Message.NO_CONTEXT)), millis * MILLI);
@@ -28,11 +24,11 @@ class HeartbeatMonitorTest {
         beat(2, 0);
         beat(3, 150);
         beat(2, 200);
-        assertThat(late).hasValue(0);
+        assertThat(late.value()).isEqualTo(0);
         beat(3, 351);
-        assertThat(late).hasValue(1);
+        assertThat(late.value()).isEqualTo(1);
         beat(2, 600);
-        assertThat(late).hasValue(2);
+        assertThat(late.value()).isEqualTo(2);
     }
 
     @Test
@@ -40,6 +36,6 @@ class HeartbeatMonitorTest {
         beat(2, 0);
         pace.reset();
         beat(2, 10_000);
-        assertThat(late).hasValue(0);
+        assertThat(late.value()).isEqualTo(0);
     }
 }

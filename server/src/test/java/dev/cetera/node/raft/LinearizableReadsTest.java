@@ -3,9 +3,9 @@ package dev.cetera.node.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine.Kept;
-import dev.cetera.node.spi.NodeMetrics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,7 +16,7 @@ class LinearizableReadsTest {
     private static final long SECOND = 1_000_000_000;
 
     private final List<Runnable> handedOn = new ArrayList<>();
-    private final LinearizableReads reads = new LinearizableReads(handedOn::add, NodeMetrics.NONE);
+    private final LinearizableReads reads = new LinearizableReads(handedOn::add, new Metrics(Metrics.Detail.BASIC));
     private final List<Long> asked = new ArrayList<>();
     private long lastId;
 
@@ -82,7 +82,7 @@ class LinearizableReadsTest {
         for (long answered : List.of(1L, 2L, 3L)) {
             asked.clear();
             lastId = 0;
-            var fresh = new LinearizableReads(Runnable::run, NodeMetrics.NONE);
+            var fresh = new LinearizableReads(Runnable::run, new Metrics(Metrics.Detail.BASIC));
             var reader = new Kept<Long>();
             boolean _ = fresh.await(reader, 7 * SECOND);
             for (int tick = 0; tick <= 10; tick++) {
@@ -198,7 +198,7 @@ class LinearizableReadsTest {
                 _ -> {
                     throw new RejectedExecutionException();
                 },
-                NodeMetrics.NONE);
+                new Metrics(Metrics.Detail.BASIC));
         var reader = new Kept<Long>();
         boolean _ = closing.await(reader, 7 * SECOND);
         closing.ask(0, () -> ++lastId, asked::add);

@@ -18,6 +18,7 @@ import dev.cetera.disk.Fault;
 import dev.cetera.disk.LockedException;
 import dev.cetera.logs.LogLines;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.engine.SteppedEngine;
@@ -82,7 +83,13 @@ class MemberRuntimeTest {
                 from.retention(),
                 from.shrinking(),
                 from.settings());
-        var around = NodeEnvironment.of(TimeSource.system(), RaftTransport.NONE, peerClient, 1, fatal::complete);
+        var around = NodeEnvironment.of(
+                TimeSource.system(),
+                RaftTransport.NONE,
+                peerClient,
+                new Metrics(Metrics.Detail.BASIC),
+                1,
+                fatal::complete);
         var member = MemberRuntime.start(disk, config, _ -> {}, around);
         member.published().get(60, TimeUnit.SECONDS);
         return member;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerUrl;
@@ -185,11 +186,11 @@ final class BrokenStreamTest {
         var around = new PeerContext(
                 one.inbound,
                 PeerOptions.of(List.of(one.url()), TimeUnit.SECONDS.toNanos(1)),
-                TransportMetrics.NONE,
+                new Metrics(Metrics.Detail.BASIC),
                 time,
                 log,
                 dialer,
-                new MessageReceiver(one.inbound, log, log, TransportMetrics.NONE),
+                new MessageReceiver(one.inbound, log, log, new Metrics(Metrics.Detail.BASIC)),
                 Runnable::run);
         var urls = new UrlPicker(List.of(new PeerUrl("http", "two", port.getLocalPort())));
         var loop = eventLoops.workers().next();

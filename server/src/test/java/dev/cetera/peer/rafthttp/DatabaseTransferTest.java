@@ -196,12 +196,12 @@ final class DatabaseTransferTest {
         two.inbound.diskReady = ready;
         var source = new Bytes(random(1000), 1000);
         one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        await("it is under way", SOON, () -> two.transfers.receiving.get() == 1);
-        assertThat(one.transfers.sending).hasValue(1);
+        await("it is under way", SOON, () -> two.hasSnapshotInFlight("receive"));
+        assertThat(one.hasSnapshotInFlight("send")).isTrue();
         ready.countDown();
         assertDelivered(source, "2 arrived");
-        assertThat(one.transfers.sending).hasValue(0);
-        assertThat(two.transfers.receiving).hasValue(0);
+        assertThat(one.hasSnapshotInFlight("send")).isFalse();
+        assertThat(two.hasSnapshotInFlight("receive")).isFalse();
     }
 
     @Test

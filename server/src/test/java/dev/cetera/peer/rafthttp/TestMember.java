@@ -2,6 +2,7 @@ package dev.cetera.peer.rafthttp;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.net.EventLoops;
 import dev.cetera.tls.ClientTls;
 import io.netty.bootstrap.ServerBootstrap;
@@ -32,7 +33,7 @@ final class TestMember implements AutoCloseable {
     final long id;
     final FakeRaftReceiver inbound;
     final PeerTransport peers;
-    final Transfers transfers = new Transfers();
+    private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
     final ConcurrentLinkedQueue<Channel> accepted = new ConcurrentLinkedQueue<>();
     private final EventLoops eventLoops;
     private final Channel port;
@@ -75,7 +76,7 @@ final class TestMember implements AutoCloseable {
                 .syncUninterruptibly()
                 .channel();
         var options = PeerOptions.of(List.of(url()), 1_000_000_000L);
-        this.peers = new PeerTransport(eventLoops, tls, change.apply(options), transfers, TimeSource.system());
+        this.peers = new PeerTransport(eventLoops, tls, change.apply(options), metrics, TimeSource.system());
     }
 
     private PeerTransport peers() {
@@ -131,5 +132,11 @@ final class TestMember implements AutoCloseable {
             response.headers().set("content-length", text.length());
             var _ = ctx.writeAndFlush(response);
         }
+    }
+
+    /// Returns whether the metrics report a snapshot in flight; `direction` is `send` or `receive`.
+    boolean hasSnapshotInFlight(String direction) {
+        var family = "etcd_network_snapshot_" + direction + "_inflights_total{";
+        return metrics.registry().text().lines().anyMatch(line -> line.startsWith(family) && !line.endsWith(" 0"));
     }
 }

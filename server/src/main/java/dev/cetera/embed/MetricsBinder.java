@@ -9,20 +9,16 @@ import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.runtime.MemberRuntime;
-import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.rpc.watch.WatchLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Exports a member's events and state as Prometheus metrics. Thread-safe.
-record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
+/// Connects the metrics that are read at each scrape, and those of the change feed, to their sources. Thread-safe.
+record MetricsBinder(Metrics metrics) {
     private static final RangeQuery NUMBER_OF_KEYS =
             RangeQuery.between(new byte[1], new byte[1]).countOnly();
 
@@ -42,7 +38,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     }
 
     /// Registers the metrics that are evaluated at scrape time.
-    void follow(MemberRuntime member, WatchLoop watches, MemberConfig config) {
+    void bind(MemberRuntime member, WatchLoop watches, MemberConfig config) {
         metrics.server.proposalsCommitted.follow(() -> member.figures().committed());
         metrics.server.proposalsApplied.follow(() -> member.figures().applied());
         metrics.server.proposalsPending.follow(() -> member.figures().pending());
@@ -82,7 +78,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     }
 
     /// Exports how far the member has caught up.
-    void follow(CatchUpProgress progress) {
+    void bind(CatchUpProgress progress) {
         Supplier<Optional<CatchUpProgress.State>> state = () -> Optional.ofNullable(progress.current());
         metrics.catchUp.progress.follow(
                 () -> state.get().map(CatchUpProgress.State::fraction).orElse(1.0));
@@ -104,170 +100,5 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
-    }
-
-    @Override
-    public void walSynced(long nanos) {
-        metrics.disk.walSync.observeNanos(nanos);
-    }
-
-    @Override
-    public void backendCommitted(long nanos) {
-        metrics.disk.backendCommit.observeNanos(nanos);
-    }
-
-    @Override
-    public void snapshotSaved(long encodingNanos, long nanos) {
-        metrics.disk.snapshotMarshal.observeNanos(encodingNanos);
-        metrics.disk.snapshotSave.observeNanos(nanos);
-        metrics.disk.snapshotSync.observeNanos(nanos - encodingNanos);
-    }
-
-    @Override
-    public void databaseReceived(long syncNanos, long nanos) {
-        metrics.disk.receivedSnapshotSync.observeNanos(syncNanos);
-        metrics.disk.receivedSnapshotSave.observeNanos(nanos);
-    }
-
-    @Override
-    public void defragmented(long nanos) {
-        metrics.disk.backendDefrag.observeNanos(nanos);
-    }
-
-    @Override
-    public void hashed(long nanos) {
-        metrics.mvcc.hash.observeNanos(nanos);
-    }
-
-    @Override
-    public void hashedKeys(long nanos) {
-        metrics.mvcc.hashRevision.observeNanos(nanos);
-    }
-
-    @Override
-    public void ranged() {
-        metrics.mvcc.ranges.increment();
-    }
-
-    @Override
-    public void transacted(int ranges) {
-        metrics.mvcc.ranges.add(ranges);
-        if (ranges > 1) {
-            metrics.mvcc.txns.increment();
-        }
-    }
-
-    @Override
-    public void requestSlow() {
-        metrics.server.slowApply.increment();
-    }
-
-    @Override
-    public void indexCompacted(long nanos) {
-        metrics.mvcc.indexCompactionPause.observeNanos(nanos);
-    }
-
-    @Override
-    public void compactionPaused(long nanos) {
-        metrics.mvcc.compactionPause.observeNanos(nanos);
-    }
-
-    @Override
-    public void compacted(long keys, long nanos) {
-        metrics.mvcc.compactedKeys.add(keys);
-        metrics.mvcc.lastCompaction.set((double) Instant.now().getEpochSecond());
-        metrics.mvcc.compactionTotal.observeNanos(nanos);
-    }
-
-    @Override
-    public void walWritten(long nanos) {
-        metrics.disk.walWrite.observeNanos(nanos);
-    }
-
-    @Override
-    public void defragmenting(boolean underWay) {
-        metrics.disk.defragInFlight.set(underWay ? 1 : 0);
-    }
-
-    @Override
-    public void requestApplied(String operation, boolean success, long nanos) {
-        metrics.requests.applied(operation, success, nanos);
-    }
-
-    @Override
-    public void requestCompleted(String operation, boolean success, long nanos) {
-        metrics.requests.completed(operation, success, nanos);
-    }
-
-    @Override
-    public void rangeRead(boolean success, long nanos) {
-        metrics.requests.rangeRead(success, nanos);
-    }
-
-    @Override
-    public void leaseGranted(long ttlSeconds) {
-        metrics.requests.leasesGranted.increment();
-        metrics.requests.leaseTtl.observeNanos(TimeUnit.SECONDS.toNanos(ttlSeconds));
-    }
-
-    @Override
-    public void leaseRenewed() {
-        metrics.requests.leasesRenewed.increment();
-    }
-
-    @Override
-    public void leaseRevoked() {
-        metrics.requests.leasesRevoked.increment();
-    }
-
-    @Override
-    public void leaderChanged() {
-        metrics.server.leaderChanges.increment();
-        metrics.v2.appends.leaderChanged();
-    }
-
-    @Override
-    public void proposalFailed() {
-        metrics.server.proposalsFailed.increment();
-    }
-
-    @Override
-    public void learnerPromoted() {
-        metrics.learners.promotions.increment();
-    }
-
-    @Override
-    public void learnerPromotionFailed(String reason) {
-        metrics.learners.promotionFailed(reason);
-    }
-
-    @Override
-    public void autopilotActed(AutopilotAction action) {
-        metrics.cluster.autopilotActed(action.label());
-    }
-
-    @Override
-    public void heartbeatLate() {
-        metrics.server.heartbeatSendFailures.increment();
-    }
-
-    @Override
-    public void installing(boolean underWay) {
-        metrics.server.snapshotApplyInProgress.set(underWay ? 1 : 0);
-    }
-
-    @Override
-    public void readIndexSlow() {
-        metrics.server.slowReadIndex.increment();
-    }
-
-    @Override
-    public void readIndexFailed() {
-        metrics.server.readIndexFailed.increment();
-    }
-
-    @Override
-    public void leaseExpired() {
-        metrics.server.leaseExpired.increment();
     }
 }
