@@ -1,6 +1,7 @@
 package dev.cetera.node;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.mvcc.Outcome;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,12 @@ import java.util.function.Consumer;
 
 /// Adapts between futures and lists or callbacks. Stateless.
 public final class CompletableFutures {
+    /// An operation that may block on the disk.
+    @FunctionalInterface
+    public interface Operation<T> {
+        Outcome<T> run() throws IOException;
+    }
+
     private CompletableFutures() {}
 
     /// Returns the future of all results, in order.
@@ -32,6 +39,16 @@ public final class CompletableFutures {
             }
         });
         return result;
+    }
+
+    /// Runs a blocking operation on an executor, and returns its result like [#of].
+    public static <T> CompletableFuture<T> on(BlockingExecutor executor, Operation<T> operation) {
+        return of(callback -> executor.later(callback, () -> {
+            switch (operation.run()) {
+                case Outcome.Done<T>(var value) -> callback.done(value);
+                case Outcome.Refused<T>(var refusal) -> callback.refused(refusal);
+            }
+        }));
     }
 
     /// Returns the exception with which a future has failed, without the wrapper of a dependent stage.

@@ -1,18 +1,14 @@
 package dev.cetera.node.autopilot;
 
 import dev.cetera.api.etcdserverpb.AlarmType;
-import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.KvHash;
-import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.engine.Engine;
-import java.util.List;
-import java.util.Optional;
+import dev.cetera.node.task.PeerHashes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /// Compares the hash of this member's keys with those of the other voters: soon after the start, then hourly, and at
 /// once when a CORRUPT alarm is raised. If a majority agrees on another hash twice in a row, this member has diverged.
@@ -87,35 +83,14 @@ final class HashCheck {
         if (peers.size() < Observation.quorum(voters.size())) {
             return CompletableFuture.completedFuture(Verdict.INCONCLUSIVE);
         }
-        return ownHash(at)
-                .thenCompose(own -> CompletableFutures.all(peers.stream()
-                                .map(peer ->
-                                        engine.peers().hashKv(peer, at).handle((hash, _) -> Optional.ofNullable(hash)))
-                                .toList())
-                        .thenApply(responses -> verdict(
-                                own,
-                                responses.stream().flatMap(Optional::stream).toList(),
-                                voters.size())));
+        return CompletableFutures.on(keyHashes, () -> engine.machine().hashKv(at, engine.usableVersion()))
+                .thenCompose(own -> PeerHashes.fetch(engine.peers(), peers, at)
+                        .thenApply(hashes -> verdict(engine.memberId(), own, hashes, voters.size())));
     }
 
-    private CompletableFuture<KvHash> ownHash(long at) {
-        return CompletableFutures.of(callback -> keyHashes.later(callback, () -> {
-            switch (engine.machine().hashKv(at, engine.usableVersion())) {
-                case Outcome.Done<KvHash>(var hash) -> callback.done(hash);
-                case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
-            }
-        }));
-    }
-
-    static Verdict verdict(KvHash own, List<HashKVResponse> peers, int voters) {
-        var counts = peers.stream()
-                .filter(peer -> !own.ambiguous() && peer.getCompactRevision() == own.compactRevision())
-                .collect(Collectors.groupingBy(HashKVResponse::getHash, Collectors.counting()));
-        int quorum = Observation.quorum(voters);
-        if (counts.getOrDefault(own.hash(), 0L) + 1 >= quorum) {
-            return Verdict.AGREES;
-        }
-        return counts.values().stream().anyMatch(count -> count >= quorum) ? Verdict.MINORITY : Verdict.INCONCLUSIVE;
+    static Verdict verdict(long self, KvHash own, PeerHashes peers, int voters) {
+        var majority = own.ambiguous() ? null : PeerHashes.majority(peers.membersByHash(self, own), voters);
+        return majority == null ? Verdict.INCONCLUSIVE : majority == own.hash() ? Verdict.AGREES : Verdict.MINORITY;
     }
 
     private void conclude(Verdict verdict) {

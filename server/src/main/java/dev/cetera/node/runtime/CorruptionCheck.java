@@ -2,7 +2,6 @@ package dev.cetera.node.runtime;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
-import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.golang.GoDuration;
@@ -10,20 +9,20 @@ import dev.cetera.logs.Log;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
+import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
-import dev.cetera.node.spi.PeerException;
+import dev.cetera.node.task.PeerHashes;
+import dev.cetera.node.task.PeerHashes.PeerHash;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Compares the hash of this member's keys with those of the other members at one revision: once before it serves
 /// clients ([#initial]), and periodically while it is the leader ([#round]). The leader can also compare the hashes
@@ -47,7 +46,7 @@ public final class CorruptionCheck {
     /// The local operations that a check needs.
     interface LocalState {
         /// Hashes the keys at the current revision. This is slow, so it runs on another thread.
-        void hash(Callback<KvHash> callback);
+        CompletableFuture<KvHash> hash();
 
         /// Returns the hashes of the compactions after a revision, newest first.
         List<KvHash> compactionHashes(long afterRevision);
@@ -86,12 +85,6 @@ public final class CorruptionCheck {
         return new CorruptionCheck(engine.memberId(), engine::membership, engine.peers(), self, engine.config());
     }
 
-    /// A peer's hash response, or the reason why there is none.
-    private record PeerHash(
-            Member member,
-            @Nullable HashKVResponse hash,
-            @Nullable PeerException failure) {}
-
     // Initial check
 
     /// Fails with a [StartException] if the local hash differs from a peer's at the same revision and compact
@@ -99,9 +92,10 @@ public final class CorruptionCheck {
     public CompletableFuture<Void> initial() {
         LOG.info(id(memberId) + " starting initial corruption check with timeout " + GoDuration.text(timeoutNanos)
                 + "...");
-        return ownHash()
-                .thenCompose(own -> fetchPeerHashes(own.revision()).thenAccept(all -> {
-                    long different = all.stream()
+        return localState
+                .hash()
+                .thenCompose(own -> fetchPeerHashes(own.revision()).thenAccept(peers -> {
+                    long different = peers.all().stream()
                             .filter(peerHash -> differsInitially(own, peerHash))
                             .count();
                     if (different > 0) {
@@ -157,22 +151,23 @@ public final class CorruptionCheck {
             return;
         }
         LOG.debug("comparing the keys of all members");
-        var _ = ownHash()
+        var _ = localState
+                .hash()
                 .thenCompose(before -> fetchPeerHashes(before.revision())
-                        .thenCompose(all -> linearized()
-                                .thenCompose(_ -> ownHash())
-                                .thenAccept(after -> compare(before, after, all))))
+                        .thenCompose(peers -> CompletableFutures.of(localState::linearize)
+                                .thenCompose(_ -> localState.hash())
+                                .thenAccept(after -> compare(before, after, peers))))
                 .whenComplete((_, failed) -> {
                     running.set(false);
                     if (failed != null) {
                         LOG.debug("check hash kv failed "
-                                + PeerException.of(failed).getMessage());
+                                + CompletableFutures.cause(failed).getMessage());
                     }
                 });
     }
 
     /// Compares the hashes, and raises the alarm for at most one member per round: the first with a mismatch.
-    private void compare(KvHash before, KvHash after, List<PeerHash> all) {
+    private void compare(KvHash before, KvHash after, PeerHashes peers) {
         var suspects = new ArrayList<Long>();
         if (after.hash() != before.hash()
                 && after.revision() == before.revision()
@@ -181,7 +176,7 @@ public final class CorruptionCheck {
                     + " for revision " + before.revision());
             suspects.add(memberId);
         }
-        for (var peerHash : all) {
+        for (var peerHash : peers.all()) {
             var hash = peerHash.hash();
             if (hash != null && suspicious(before, after, peerHash.member().id(), hash)) {
                 suspects.add(peerHash.member().id());
@@ -240,33 +235,27 @@ public final class CorruptionCheck {
         }
         var own = newestFirst.getFirst();
         return fetchPeerHashes(own.revision())
-                .thenCompose(all -> compareCompactions(
-                        isConclusive(own, all) ? List.of() : newestFirst.subList(1, newestFirst.size())));
+                .thenCompose(peers -> compareCompactions(
+                        isConclusive(own, peers) ? List.of() : newestFirst.subList(1, newestFirst.size())));
     }
 
     /// Raises the alarm for the members outside the majority, or for member 0 if no hash has a majority.
-    private boolean isConclusive(KvHash own, List<PeerHash> all) {
-        var byHash = new TreeMap<Integer, List<Long>>();
-        byHash.put(own.hash(), new ArrayList<>(List.of(memberId)));
-        int compared = 0;
-        for (var peerHash : all) {
-            var hash = peerHash.hash();
-            if (hash != null && hash.getCompactRevision() == own.compactRevision()) {
-                byHash.computeIfAbsent(hash.getHash(), _ -> new ArrayList<>())
-                        .add(peerHash.member().id());
-                compared++;
-            }
-        }
+    private boolean isConclusive(KvHash own, PeerHashes peers) {
+        var byHash = peers.membersByHash(memberId, own);
+        int memberCount = peers.all().size() + 1;
         if (byHash.size() == 1) {
-            if (compared == all.size()) {
+            boolean allAgree = byHash.firstEntry().getValue().size() == memberCount;
+            if (allAgree) {
                 agreedCompaction = own.revision();
                 LOG.info("successfully checked hash on whole cluster at revision " + own.revision());
             }
-            return compared == all.size();
+            return allAgree;
         }
         byHash.forEach((hash, ids) -> LOG.error("Detected compaction hash mismatch at revision " + own.revision()
                 + ": members " + ids.stream().map(CorruptionCheck::id).toList() + " have hash " + unsigned(hash)));
-        if (byHash.values().removeIf(ids -> ids.size() > (all.size() + 1) / 2)) {
+        var majority = PeerHashes.majority(byHash, memberCount);
+        if (majority != null) {
+            byHash.remove(majority);
             byHash.values().forEach(ids -> ids.forEach(localState::raiseCorrupt));
         } else {
             localState.raiseCorrupt(0);
@@ -276,45 +265,14 @@ public final class CorruptionCheck {
 
     // Fetching hashes
 
-    private CompletableFuture<KvHash> ownHash() {
-        var hash = new CompletableFuture<KvHash>();
-        localState.hash(completing(hash));
-        return hash;
-    }
-
-    private CompletableFuture<Long> linearized() {
-        var index = new CompletableFuture<Long>();
-        localState.linearize(completing(index));
-        return index;
-    }
-
-    private static <T> Callback<T> completing(CompletableFuture<T> future) {
-        return new Callback<>() {
-            @Override
-            public void done(T value) {
-                future.complete(value);
-            }
-
-            @Override
-            public void refused(Refusal why) {
-                future.completeExceptionally(new PeerException(why.text(), why));
-            }
-        };
-    }
-
-    /// Fetches the hashes of all other members concurrently. Each request completes within a bounded time.
-    private CompletableFuture<List<PeerHash>> fetchPeerHashes(long revision) {
+    /// Fetches the hashes of all other members.
+    private CompletableFuture<PeerHashes> fetchPeerHashes(long revision) {
         var others = members.get().members().stream()
                 .filter(member -> member.id() != memberId && !member.peerUrls().isEmpty())
-                .map(member -> peerClient
-                        .hashKv(member, revision)
-                        .<PeerHash>handle((hash, failed) ->
-                                new PeerHash(member, hash, failed == null ? null : PeerException.of(failed))))
                 .toList();
-        return CompletableFuture.allOf(others.toArray(CompletableFuture[]::new)).thenApply(_ -> {
-            var all = others.stream().map(CompletableFuture::join).toList();
-            all.forEach(peerHash -> logFailure(peerHash, revision));
-            return all;
+        return PeerHashes.fetch(peerClient, others, revision).thenApply(peers -> {
+            peers.all().forEach(peerHash -> logFailure(peerHash, revision));
+            return peers;
         });
     }
 

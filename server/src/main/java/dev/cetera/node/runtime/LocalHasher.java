@@ -10,10 +10,12 @@ import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
+import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
 import dev.cetera.version.Feature;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
 ///
@@ -30,13 +32,8 @@ final class LocalHasher implements CorruptionCheck.LocalState {
     }
 
     @Override
-    public void hash(Callback<KvHash> callback) {
-        work.later(callback, () -> {
-            switch (engine.machine().store().hashKv(0)) {
-                case Outcome.Done<KvHash>(var found) -> callback.done(found);
-                case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
-            }
-        });
+    public CompletableFuture<KvHash> hash() {
+        return CompletableFutures.on(work, () -> engine.machine().store().hashKv(0));
     }
 
     @Override

@@ -1,12 +1,12 @@
 package dev.cetera.node.task;
 
-import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
+import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
@@ -152,26 +152,13 @@ public final class DivergenceCheck {
     }
 
     private CompletableFuture<Progress> linearized() {
-        var result = new CompletableFuture<Progress>();
-        linearize.accept(new Callback<>() {
-            @Override
-            public void done(Long index) {
-                result.complete(own.get());
-            }
-
-            @Override
-            public void refused(Refusal why) {
-                result.completeExceptionally(new PeerException(why.text(), why));
-            }
-        });
-        return result;
+        return CompletableFutures.of(linearize).thenApply(_ -> own.get());
     }
 
     private CompletableFuture<List<Sample>> sample(List<Member> peers, Progress before) {
-        var pending = peers.stream().map(peer -> sample(peer, before)).toList();
-        return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
-                .thenApply(_ ->
-                        pending.stream().flatMap(each -> each.join().stream()).toList());
+        return CompletableFutures.all(
+                        peers.stream().map(peer -> sample(peer, before)).toList())
+                .thenApply(samples -> samples.stream().flatMap(List::stream).toList());
     }
 
     /// Samples one peer. The revisions in a response may be older than its index, so a lower revision counts only

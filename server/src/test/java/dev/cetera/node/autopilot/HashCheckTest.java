@@ -3,30 +3,35 @@ package dev.cetera.node.autopilot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.cluster.Member;
 import dev.cetera.mvcc.KvHash;
+import dev.cetera.node.task.PeerHashes;
+import dev.cetera.node.task.PeerHashes.PeerHash;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HashCheckTest {
     private static final KvHash OWN = new KvHash(1, 10, 5);
 
-    private static HashKVResponse peer(int hash, long compactRevision) {
-        return HashKVResponse.newBuilder()
-                .setHash(hash)
-                .setCompactRevision(compactRevision)
-                .build();
+    private static PeerHash peer(int hash, long compactRevision) {
+        var response = HashKVResponse.newBuilder().setHash(hash).setCompactRevision(compactRevision);
+        return new PeerHash(Member.of(2, List.of("http://b:1"), "b"), response.build(), null);
+    }
+
+    private static HashCheck.Verdict verdict(KvHash own, List<PeerHash> peers, int voters) {
+        return HashCheck.verdict(1, own, new PeerHashes(peers), voters);
     }
 
     @Test
     void onlyAMajorityWithAnotherComparableHashCounts() {
         var other = peer(2, 5);
-        assertThat(HashCheck.verdict(OWN, List.of(other, other), 3)).isEqualTo(HashCheck.Verdict.MINORITY);
-        assertThat(HashCheck.verdict(OWN, List.of(other, peer(1, 5)), 3)).isEqualTo(HashCheck.Verdict.AGREES);
+        assertThat(verdict(OWN, List.of(other, other), 3)).isEqualTo(HashCheck.Verdict.MINORITY);
+        assertThat(verdict(OWN, List.of(other, peer(1, 5)), 3)).isEqualTo(HashCheck.Verdict.AGREES);
         assertThat(List.of(
-                        HashCheck.verdict(OWN, List.of(other, other), 5),
-                        HashCheck.verdict(OWN, List.of(other, peer(3, 5)), 3),
-                        HashCheck.verdict(OWN, List.of(other, peer(2, 6)), 3),
-                        HashCheck.verdict(new KvHash(1, 10, 5, true), List.of(other, other), 3)))
+                        verdict(OWN, List.of(other, other), 5),
+                        verdict(OWN, List.of(other, peer(3, 5)), 3),
+                        verdict(OWN, List.of(other, peer(2, 6)), 3),
+                        verdict(new KvHash(1, 10, 5, true), List.of(other, other), 3)))
                 .containsOnly(HashCheck.Verdict.INCONCLUSIVE);
     }
 }

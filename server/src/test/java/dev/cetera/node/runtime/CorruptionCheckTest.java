@@ -262,8 +262,8 @@ class CorruptionCheckTest {
         Refusal linearization;
 
         @Override
-        public void hash(Callback<KvHash> callback) {
-            callback.done(hashes.remove());
+        public CompletableFuture<KvHash> hash() {
+            return CompletableFuture.completedFuture(hashes.remove());
         }
 
         @Override
