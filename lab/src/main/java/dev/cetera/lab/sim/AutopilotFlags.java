@@ -1,6 +1,7 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.config.Clustering;
+import dev.cetera.config.Retention;
 import dev.cetera.config.Settings;
 import dev.cetera.node.spi.MemberConfig;
 import java.util.List;
@@ -69,26 +70,27 @@ record AutopilotFlags(
 
     MemberConfig config(String clientUrl, Settings common, SimLimits limits, long quotaBytes) {
         return new MemberConfig(
-                        name,
-                        Host.DATA,
-                        null,
-                        List.of(clientUrl),
-                        List.of(peerUrl),
-                        format(initialCluster),
-                        token,
-                        Host.TICK_MILLIS,
-                        Host.ELECTION_TICKS,
-                        true,
-                        limits.snapshotCount(),
-                        1,
-                        1,
-                        quotaBytes,
-                        1_500_000)
-                .withClustering(Clustering.DEFAULTS
+                name,
+                Host.DATA,
+                null,
+                List.of(clientUrl),
+                List.of(peerUrl),
+                format(initialCluster),
+                token,
+                Host.TICK_MILLIS,
+                Host.ELECTION_TICKS,
+                true,
+                limits.snapshotCount(),
+                1,
+                1,
+                quotaBytes,
+                1_500_000,
+                Clustering.DEFAULTS
                         .withBeginning(existing ? Clustering.Beginning.JOIN : Clustering.Beginning.FOUND)
                         .withRestart(force ? Clustering.Restart.ALONE : Clustering.Restart.AS_MEMBER)
-                        .withPreVote(limits.preVote()))
-                .withShrinking(SimLimits.SHRINKING)
-                .withSettings(join.isEmpty() ? common : common.with("join", String.join(",", join)));
+                        .withPreVote(limits.preVote()),
+                Retention.ALL,
+                SimLimits.SHRINKING,
+                join.isEmpty() ? common : common.with("join", String.join(",", join)));
     }
 }

@@ -4,6 +4,7 @@ import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.Retention;
 import dev.cetera.config.Settings;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.history.History;
@@ -428,27 +429,28 @@ public final class ClusterSimulation {
     /// Returns a function from the client URL to the member's configuration.
     private Function<String, MemberConfig> config(String name, String initialCluster, Clustering.Beginning beginning) {
         return clientUrl -> new MemberConfig(
-                        name,
-                        Host.DATA,
-                        null,
-                        List.of(clientUrl),
-                        List.of(Host.peerUrl(name)),
-                        initialCluster,
-                        "simulated",
-                        Host.TICK_MILLIS,
-                        Host.ELECTION_TICKS,
-                        true,
-                        simLimits.snapshotCount(),
-                        1,
-                        1,
-                        simLimits.quotaBytes(),
-                        1_500_000)
-                .withClustering(Clustering.DEFAULTS
+                name,
+                Host.DATA,
+                null,
+                List.of(clientUrl),
+                List.of(Host.peerUrl(name)),
+                initialCluster,
+                "simulated",
+                Host.TICK_MILLIS,
+                Host.ELECTION_TICKS,
+                true,
+                simLimits.snapshotCount(),
+                1,
+                1,
+                simLimits.quotaBytes(),
+                1_500_000,
+                Clustering.DEFAULTS
                         .withBeginning(beginning)
                         .withPreVote(simLimits.preVote())
-                        .withChecks(false, simLimits.checkNanos()))
-                .withShrinking(SimLimits.SHRINKING)
-                .withSettings(Settings.DEFAULTS
+                        .withChecks(false, simLimits.checkNanos()),
+                Retention.ALL,
+                SimLimits.SHRINKING,
+                Settings.DEFAULTS
                         .with("initial-cluster-release", release.shortText())
                         .with("auto-upgrade-release", autoUpgrade)
                         .with("feature-gates", gates(name)));

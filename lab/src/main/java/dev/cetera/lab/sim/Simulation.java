@@ -6,6 +6,8 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.DeferredResponse;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.Retention;
+import dev.cetera.config.Settings;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
@@ -268,23 +270,25 @@ public final class Simulation {
     private MemberConfig config() {
         var restart = crashes % 3 == 2 ? Clustering.Restart.ALONE : Clustering.Restart.AS_MEMBER;
         return new MemberConfig(
-                        "sim",
-                        DATA,
-                        null,
-                        List.of("http://127.0.0.1:2379"),
-                        List.of("http://127.0.0.1:2380"),
-                        "sim=http://127.0.0.1:2380",
-                        "simulated",
-                        100,
-                        10,
-                        true,
-                        15,
-                        1,
-                        1,
-                        0,
-                        1_500_000)
-                .withClustering(Clustering.DEFAULTS.withRestart(restart))
-                .withShrinking(SimLimits.SHRINKING);
+                "sim",
+                DATA,
+                null,
+                List.of("http://127.0.0.1:2379"),
+                List.of("http://127.0.0.1:2380"),
+                "sim=http://127.0.0.1:2380",
+                "simulated",
+                100,
+                10,
+                true,
+                15,
+                1,
+                1,
+                0,
+                1_500_000,
+                Clustering.DEFAULTS.withRestart(restart),
+                Retention.ALL,
+                SimLimits.SHRINKING,
+                Settings.DEFAULTS);
     }
 
     /// Finds the prefix of the unacknowledged requests that survived the restart, and fails if none matches.

@@ -65,63 +65,16 @@ public record MemberConfig(
         peerUrls = List.copyOf(peerUrls);
     }
 
-    /// Creates a configuration with default clustering, no auto-compaction and no automatic shrinking.
-    public MemberConfig(
-            String name,
-            Path dataDir,
-            @Nullable Path walDir,
-            List<String> clientUrls,
-            List<String> peerUrls,
-            String initialCluster,
-            String clusterToken,
-            int tickMillis,
-            int electionTicks,
-            boolean fastForwardElection,
-            long snapshotCount,
-            int maxSnapshots,
-            int maxWals,
-            long quotaBytes,
-            long maxRequestBytes) {
-        this(
-                name,
-                dataDir,
-                walDir,
-                clientUrls,
-                peerUrls,
-                initialCluster,
-                clusterToken,
-                tickMillis,
-                electionTicks,
-                fastForwardElection,
-                snapshotCount,
-                maxSnapshots,
-                maxWals,
-                quotaBytes,
-                maxRequestBytes,
-                Clustering.DEFAULTS,
-                Retention.ALL,
-                ShrinkPolicy.NEVER,
-                Settings.DEFAULTS);
-    }
-
     public MemberConfig withClustering(Clustering other) {
-        return with(other, retention, shrinking, settings);
-    }
-
-    public MemberConfig withRetention(Retention other) {
-        return with(clustering, other, shrinking, settings);
-    }
-
-    public MemberConfig withShrinking(ShrinkPolicy other) {
-        return with(clustering, retention, other, settings);
+        return with(snapshotCount, other, retention, settings);
     }
 
     public MemberConfig withSettings(Settings other) {
-        return with(clustering, retention, shrinking, other);
+        return with(snapshotCount, clustering, retention, other);
     }
 
     private MemberConfig with(
-            Clustering newClustering, Retention newRetention, ShrinkPolicy newShrinking, Settings newSettings) {
+            long newSnapshotCount, Clustering newClustering, Retention newRetention, Settings newSettings) {
         return new MemberConfig(
                 name,
                 dataDir,
@@ -133,14 +86,14 @@ public record MemberConfig(
                 tickMillis,
                 electionTicks,
                 fastForwardElection,
-                snapshotCount,
+                newSnapshotCount,
                 maxSnapshots,
                 maxWals,
                 quotaBytes,
                 maxRequestBytes,
                 newClustering,
                 newRetention,
-                newShrinking,
+                shrinking,
                 newSettings);
     }
 
@@ -157,25 +110,10 @@ public record MemberConfig(
     /// Returns a copy with the defaults of a release for the flags that were not given.
     public MemberConfig withDefaultsOf(Version release) {
         var defaults = new ReleaseDefaults(settings, release);
-        return new MemberConfig(
-                name,
-                dataDir,
-                walDir,
-                clientUrls,
-                peerUrls,
-                initialCluster,
-                clusterToken,
-                tickMillis,
-                electionTicks,
-                fastForwardElection,
+        return with(
                 defaults.snapshotCount(snapshotCount),
-                maxSnapshots,
-                maxWals,
-                quotaBytes,
-                maxRequestBytes,
                 clustering.withPreVote(defaults.preVote(clustering.preVote())),
                 defaults.retention(retention),
-                shrinking,
                 settings);
     }
 

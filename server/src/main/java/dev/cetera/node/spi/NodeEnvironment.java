@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 
 /// The dependencies that an [dev.cetera.node.engine.Engine] gets from its owner: all sources of nondeterminism and the
 /// lifecycle callbacks. Immutable; each `with` method returns a copy.
-public final class NodeEnvironment {
+public final class NodeEnvironment implements Cloneable {
     private final TimeSource time;
     private final RaftTransport transport;
     private final PeerClient peerClient;
@@ -72,23 +72,13 @@ public final class NodeEnvironment {
     }
 
     private NodeEnvironment with(Consumer<NodeEnvironment> change) {
-        var other = new NodeEnvironment(time, transport, peerClient, metrics, seed, fatal);
-        other.release = release;
-        other.walOptions = walOptions;
-        other.logLimits = logLimits;
-        other.nodeLimits = nodeLimits;
-        other.tokenProvider = tokenProvider;
-        other.passwordHasher = passwordHasher;
-        other.resolve = resolve;
-        other.catchUp = catchUp;
-        other.reading = reading;
-        other.rebuildThreads = rebuildThreads;
-        other.continueSoon = continueSoon;
-        other.beforePublished = beforePublished;
-        other.published = published;
-        other.removed = removed;
-        change.accept(other);
-        return other;
+        try {
+            var other = (NodeEnvironment) clone();
+            change.accept(other);
+            return other;
+        } catch (CloneNotSupportedException impossible) {
+            throw new AssertionError(impossible);
+        }
     }
 
     /// Sets the holder of the release that the member presents. Its value is accurate once bootstrap has finished.

@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.bolt.ShrinkPolicy;
+import dev.cetera.config.Clustering;
 import dev.cetera.config.Retention;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.loop.TimeSource;
@@ -87,23 +88,25 @@ public final class SteppedEngine implements AutoCloseable {
 
         public MemberConfig config(String name, String peerUrl, @Nullable Path walDir) {
             return new MemberConfig(
-                            name,
-                            DATA,
-                            walDir,
-                            List.of("http://127.0.0.1:2379"),
-                            List.of(peerUrl),
-                            initialCluster,
-                            token,
-                            100,
-                            10,
-                            true,
-                            snapshotCount,
-                            5,
-                            5,
-                            quotaBytes,
-                            maxRequestBytes)
-                    .withRetention(retention)
-                    .withShrinking(shrinking);
+                    name,
+                    DATA,
+                    walDir,
+                    List.of("http://127.0.0.1:2379"),
+                    List.of(peerUrl),
+                    initialCluster,
+                    token,
+                    100,
+                    10,
+                    true,
+                    snapshotCount,
+                    5,
+                    5,
+                    quotaBytes,
+                    maxRequestBytes,
+                    Clustering.DEFAULTS,
+                    retention,
+                    shrinking,
+                    dev.cetera.config.Settings.DEFAULTS);
         }
     }
 

@@ -9,7 +9,11 @@ import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.cluster.Member;
+import dev.cetera.config.Clustering;
+import dev.cetera.config.Retention;
+import dev.cetera.config.Settings;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.loop.TimeSource;
@@ -50,7 +54,11 @@ class JoinerTest {
             5,
             5,
             0,
-            1_500_000);
+            1_500_000,
+            Clustering.DEFAULTS,
+            Retention.ALL,
+            ShrinkPolicy.NEVER,
+            Settings.DEFAULTS);
     private final FakeDisk disk = new FakeDisk(1);
     private final Random random = new Random(1);
     private final Leader leader = new Leader();
