@@ -157,7 +157,8 @@ public interface PeerClient {
     /// Renews a lease on the leader. The result is the remaining TTL in seconds, or 0 if the lease does not exist.
     CompletableFuture<Long> renew(Member leader, long lease);
 
-    /// Fetches a lease's remaining TTL from the leader. The TTL is -1 if the lease does not exist.
+    /// Fetches a lease's remaining TTL from the leader. The TTL is -1 if the lease does not exist. The request
+    /// must not include the keys: each member reads those from its own store.
     CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request);
 
     /// Requests the promotion of a learner from the leader. The result is the members after the promotion. A failure

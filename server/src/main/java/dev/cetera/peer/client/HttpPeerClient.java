@@ -54,9 +54,6 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// The size limit of a small response, such as the member list.
     private static final int MAX_SMALL_RESPONSE = 1 << 20;
 
-    /// The size limit of a response that lists a lease's keys, which can be very many.
-    private static final int MAX_LARGE_RESPONSE = 64 << 20;
-
     /// The maximum number of bytes of a peer's response that an error message quotes.
     private static final int MAX_QUOTED_BYTES = 256;
 
@@ -190,9 +187,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     public CompletableFuture<Long> renew(Member leader, long lease) {
         var body = LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteString();
         return tryPeerUrls(
-                leader,
-                url -> http.ask(post(url, "/leases", body, MAX_SMALL_RESPONSE))
-                        .thenApply(reply -> parseRenewal(reply, lease)));
+                leader, url -> http.ask(post(url, "/leases", body)).thenApply(reply -> parseRenewal(reply, lease)));
     }
 
     private static long parseRenewal(PeerHttpClient.Response reply, long lease) {
@@ -218,10 +213,9 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                 .setLeaseTimeToLiveRequest(request)
                 .build()
                 .toByteString();
-        int maxResponse = request.getKeys() ? MAX_LARGE_RESPONSE : MAX_SMALL_RESPONSE;
         return tryPeerUrls(
                 leader,
-                url -> http.ask(post(url, "/leases/internal", body, maxResponse))
+                url -> http.ask(post(url, "/leases/internal", body))
                         .thenApply(reply -> parseTimeToLive(reply, request.getID())));
     }
 
@@ -342,8 +336,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return new PeerHttpClient.Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, MAX_SMALL_RESPONSE, nanos);
     }
 
-    private PeerHttpClient.Call post(String url, String path, ByteString body, int maxResponse) {
-        return new PeerHttpClient.Call(HttpMethod.POST, url, path, PROTOBUF, body, 0, maxResponse, requestNanos);
+    private PeerHttpClient.Call post(String url, String path, ByteString body) {
+        return new PeerHttpClient.Call(HttpMethod.POST, url, path, PROTOBUF, body, 0, MAX_SMALL_RESPONSE, requestNanos);
     }
 
     /// Tries the member's peer URLs in order until one returns a result or a known etcd error.

@@ -133,8 +133,7 @@ class HttpPeerClientTest {
         assertThat(get(calls.renew(member, 7))).isEqualTo(60);
         assertThat(get(calls.renew(member, 8))).isZero();
         var left = get(calls.timeToLive(
-                member,
-                LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
+                member, LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
         assertThat(left.getTTL()).isEqualTo(60);
         assertThat(left.hasHeader()).isFalse();
         var gone = get(calls.timeToLive(
