@@ -14,6 +14,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Locale;
 
 /// Linux system calls for file I/O. They are called directly for three reasons. The JDK offers neither bbolt's flock(2)
@@ -67,45 +68,60 @@ final class Posix {
         var _ = Call.OPEN;
     }
 
-    /// Holds the method handles, which are linked on first use.
+    /// The functions of the C library, which are linked on first use.
+    ///
+    /// Linking generates classes for each signature, which costs a cold JVM about 30 ms of CPU time. So all functions
+    /// share two. That is valid on x86-64 and aarch64, where the first six integer and pointer arguments are passed in
+    /// the same registers whatever their width, and a function ignores those that it does not declare. Only the lower
+    /// half of an `int` result is defined, so callers cast it.
     private static final class Call {
-        private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
         private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
-        private static final MemoryLayout POINTER = ValueLayout.ADDRESS;
+        private static final Linker.Option ERRNO = Linker.Option.captureCallState("errno");
 
-        static final MethodHandle OPEN = variadic("open", 2, FunctionDescriptor.of(INT, POINTER, INT, INT));
-        static final MethodHandle CLOSE = plain("close", FunctionDescriptor.of(INT, INT));
-        static final MethodHandle PREAD = plain("pread", FunctionDescriptor.of(LONG, INT, POINTER, LONG, LONG));
-        static final MethodHandle PWRITE = plain("pwrite", FunctionDescriptor.of(LONG, INT, POINTER, LONG, LONG));
-        static final MethodHandle LSEEK = plain("lseek", FunctionDescriptor.of(LONG, INT, LONG, INT));
-        static final MethodHandle FTRUNCATE = plain("ftruncate", FunctionDescriptor.of(INT, INT, LONG));
-        static final MethodHandle FALLOCATE = plain("fallocate", FunctionDescriptor.of(INT, INT, INT, LONG, LONG));
-        static final MethodHandle FDATASYNC = plain("fdatasync", FunctionDescriptor.of(INT, INT));
-        static final MethodHandle FSYNC = plain("fsync", FunctionDescriptor.of(INT, INT));
-        static final MethodHandle FLOCK = plain("flock", FunctionDescriptor.of(INT, INT, INT));
-        static final MethodHandle FCNTL = variadic("fcntl", 2, FunctionDescriptor.of(INT, INT, INT, POINTER));
-        static final MethodHandle MMAP = plain("mmap", FunctionDescriptor.of(LONG, LONG, LONG, INT, INT, INT, LONG));
-        static final MethodHandle MUNMAP = plain("munmap", FunctionDescriptor.of(INT, LONG, LONG));
-        static final MethodHandle MLOCK = plain("mlock", FunctionDescriptor.of(INT, LONG, LONG));
-        static final MethodHandle MADVISE = plain("madvise", FunctionDescriptor.of(INT, LONG, LONG, INT));
-        static final MethodHandle STRERROR = Linker.nativeLinker()
+        /// Declared as variadic for open(2) and fcntl(2), which makes no difference to the others.
+        private static final MethodHandle INTEGERS = Linker.nativeLinker()
                 .downcallHandle(
-                        Linker.nativeLinker().defaultLookup().findOrThrow("strerror"),
-                        FunctionDescriptor.of(ValueLayout.ADDRESS, INT));
+                        FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG, LONG),
+                        Linker.Option.firstVariadicArg(2),
+                        ERRNO);
 
-        private static MethodHandle plain(String name, FunctionDescriptor types) {
-            var linker = Linker.nativeLinker();
-            return linker.downcallHandle(
-                    linker.defaultLookup().findOrThrow(name), types, Linker.Option.captureCallState("errno"));
+        /// The signature of pread(2) and pwrite(2). The buffer is a segment, so that it cannot be freed during a call.
+        static final MethodHandle BUFFER = Linker.nativeLinker()
+                .downcallHandle(FunctionDescriptor.of(LONG, LONG, ValueLayout.ADDRESS, LONG, LONG), ERRNO);
+
+        static final MemorySegment OPEN = find("open");
+        static final MemorySegment CLOSE = find("close");
+        static final MemorySegment PREAD = find("pread");
+        static final MemorySegment PWRITE = find("pwrite");
+        static final MemorySegment LSEEK = find("lseek");
+        static final MemorySegment FTRUNCATE = find("ftruncate");
+        static final MemorySegment FALLOCATE = find("fallocate");
+        static final MemorySegment FDATASYNC = find("fdatasync");
+        static final MemorySegment FSYNC = find("fsync");
+        static final MemorySegment FLOCK = find("flock");
+        static final MemorySegment FCNTL = find("fcntl");
+        static final MemorySegment MMAP = find("mmap");
+        static final MemorySegment MUNMAP = find("munmap");
+        static final MemorySegment MLOCK = find("mlock");
+        static final MemorySegment MADVISE = find("madvise");
+        static final MemorySegment STRERROR = find("strerror");
+
+        private static MemorySegment find(String name) {
+            return Linker.nativeLinker().defaultLookup().findOrThrow(name);
         }
 
-        private static MethodHandle variadic(String name, int fixed, FunctionDescriptor types) {
-            var linker = Linker.nativeLinker();
-            return linker.downcallHandle(
-                    linker.defaultLookup().findOrThrow(name),
-                    types,
-                    Linker.Option.firstVariadicArg(fixed),
-                    Linker.Option.captureCallState("errno"));
+        /// Returns a call of a function that returns a `long` or a pointer. Pointer arguments are addresses, which the
+        /// caller keeps valid.
+        static Invocation returningLong(MemorySegment function, long... arguments) {
+            long[] all = Arrays.copyOf(arguments, 6);
+            return state ->
+                    (long) INTEGERS.invokeExact(function, state, all[0], all[1], all[2], all[3], all[4], all[5]);
+        }
+
+        /// As [#returningLong], for a function that returns an `int`.
+        static Invocation returningInt(MemorySegment function, long... arguments) {
+            var invocation = returningLong(function, arguments);
+            return state -> (int) invocation.invoke(state);
         }
     }
 
@@ -129,14 +145,14 @@ final class Posix {
         try (var arena = Arena.ofConfined()) {
             var name = arena.allocateFrom(path.toString());
             var result =
-                    call(state -> (int) Call.OPEN.invokeExact(state, name, flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
+                    call(Call.returningInt(Call.OPEN, name.address(), flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
             return (int) checked(result, path);
         }
     }
 
     static void close(int fd, Path path) throws IOException {
         // Do not retry on EINTR: Linux has already released the descriptor, so a retry might close another file.
-        var result = callOnce(state -> (int) Call.CLOSE.invokeExact(state, fd));
+        var result = callOnce(Call.returningInt(Call.CLOSE, fd));
         if (result.failed() && result.errno != EINTR) {
             throw failure(path, result.errno);
         }
@@ -147,30 +163,30 @@ final class Posix {
     /// @return the number of bytes read, or 0 at the end of the file
     static int read(int fd, MemorySegment into, long position, Path path) throws IOException {
         return (int) checked(
-                call(state -> (long) Call.PREAD.invokeExact(state, fd, into, into.byteSize(), position)), path);
+                call(state -> (long) Call.BUFFER.invokeExact(Call.PREAD, state, (long) fd, into, into.byteSize(), position)), path);
     }
 
     static void write(int fd, MemorySegment from, long position, Path path) throws IOException {
         for (long done = 0; done < from.byteSize(); ) {
             var rest = from.asSlice(done);
             long at = position + done;
-            done += checked(call(state -> (long) Call.PWRITE.invokeExact(state, fd, rest, rest.byteSize(), at)), path);
+            done += checked(call(state -> (long) Call.BUFFER.invokeExact(Call.PWRITE, state, (long) fd, rest, rest.byteSize(), at)), path);
         }
     }
 
     static long size(int fd, Path path) throws IOException {
-        return checked(call(state -> (long) Call.LSEEK.invokeExact(state, fd, 0L, SEEK_END)), path);
+        return checked(call(Call.returningLong(Call.LSEEK, fd, 0L, SEEK_END)), path);
     }
 
     static void truncate(int fd, long size, Path path) throws IOException {
-        checked(call(state -> (int) Call.FTRUNCATE.invokeExact(state, fd, size)), path);
+        checked(call(Call.returningInt(Call.FTRUNCATE, fd, size)), path);
     }
 
     /// Preallocates blocks.
     ///
     /// @return false if the file system does not support it, or if the call is interrupted repeatedly
     static boolean allocate(int fd, long size, Path path) throws IOException {
-        return allocate(state -> (int) Call.FALLOCATE.invokeExact(state, fd, 0, 0L, size), path);
+        return allocate(Call.returningInt(Call.FALLOCATE, fd, 0, 0L, size), path);
     }
 
     /// An interrupted fallocate(2) may start over, as on tmpfs, so unbounded retries might never finish.
@@ -189,13 +205,13 @@ final class Posix {
     }
 
     static void syncData(int fd, Path path) throws IOException {
-        checked(call(state -> (int) Call.FDATASYNC.invokeExact(state, fd)), path);
+        checked(call(Call.returningInt(Call.FDATASYNC, fd)), path);
     }
 
     static void syncDirectory(Path directory) throws IOException {
         int fd = open(directory, O_RDONLY);
         try {
-            checked(call(state -> (int) Call.FSYNC.invokeExact(state, fd)), directory);
+            checked(call(Call.returningInt(Call.FSYNC, fd)), directory);
         } finally {
             close(fd, directory);
         }
@@ -204,12 +220,12 @@ final class Posix {
     static boolean tryLock(int fd, LockKind kind, Path path) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var result = switch (kind) {
-                case FLOCK -> call(state -> (int) Call.FLOCK.invokeExact(state, fd, LOCK_EX | LOCK_NB));
+                case FLOCK -> call(Call.returningInt(Call.FLOCK, fd, LOCK_EX | LOCK_NB));
                 case RECORD -> {
                     // struct flock: type, whence, start, length, pid. Zero for all but the type locks the whole file.
                     var lock = arena.allocate(FLOCK_BYTES, Long.BYTES);
                     lock.set(ValueLayout.JAVA_SHORT, 0, F_WRLCK);
-                    yield call(state -> (int) Call.FCNTL.invokeExact(state, fd, F_OFD_SETLK, lock));
+                    yield call(Call.returningInt(Call.FCNTL, fd, F_OFD_SETLK, lock.address()));
                 }
             };
             if (result.failed() && (result.errno == EAGAIN || result.errno == EACCES)) {
@@ -223,7 +239,7 @@ final class Posix {
     /// Releases a flock(2) lock. Closing the descriptor does not, as long as a mapping of the file remains.
     static void releaseFlock(int fd) {
         // After a failure, the lock ends with the last mapping.
-        var _ = call(state -> (int) Call.FLOCK.invokeExact(state, fd, LOCK_UN));
+        var _ = call(Call.returningInt(Call.FLOCK, fd, LOCK_UN));
     }
 
     /// Returns whether the file's link count is zero, or false if that cannot be determined.
@@ -240,34 +256,33 @@ final class Posix {
         return fcntl(fd, F_SETSIG, SIGURG) && fcntl(fd, F_SETLEASE, F_WRLCK) && fcntl(fd, F_SETLEASE, F_UNLCK);
     }
 
-    /// Calls fcntl(2) with an integer argument, which is passed the same way as a pointer.
     private static boolean fcntl(int fd, int command, int number) {
-        return !call(state -> (int) Call.FCNTL.invokeExact(state, fd, command, MemorySegment.ofAddress(number)))
+        return !call(Call.returningInt(Call.FCNTL, fd, command, number))
                 .failed();
     }
 
     /// Faults in a mapping's pages and locks them in memory until it is unmapped.
     static void lockInMemory(MemorySegment mapping, Path path) throws IOException {
-        checked(call(state -> (int) Call.MLOCK.invokeExact(state, mapping.address(), mapping.byteSize())), path);
+        checked(call(Call.returningInt(Call.MLOCK, mapping.address(), mapping.byteSize())), path);
     }
 
     /// Turns readahead off for a mapping. A failure only leaves it on.
     static void adviseRandom(MemorySegment mapping) {
         var _ = call(
-                state -> (int) Call.MADVISE.invokeExact(state, mapping.address(), mapping.byteSize(), MADV_RANDOM));
+                Call.returningInt(Call.MADVISE, mapping.address(), mapping.byteSize(), MADV_RANDOM));
     }
 
     /// Creates a shared read-only mapping from the start of the file. Closing the arena passes it to [Unmapper].
     static MemorySegment map(int fd, long length, Arena arena, Path path) throws IOException {
         long address = checked(
-                call(state -> (long) Call.MMAP.invokeExact(state, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
+                call(Call.returningLong(Call.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
         return MemorySegment.ofAddress(address)
                 .reinterpret(length, arena, _ -> Unmapper.unmap(address, length))
                 .asReadOnly();
     }
 
     static void unmap(long address, long length) {
-        var result = call(state -> (int) Call.MUNMAP.invokeExact(state, address, length));
+        var result = call(Call.returningInt(Call.MUNMAP, address, length));
         if (result.failed()) {
             throw new IllegalStateException("munmap: errno " + result.errno);
         }
@@ -313,12 +328,8 @@ final class Posix {
     }
 
     private static String describe(int errno) {
-        try {
-            var text = (MemorySegment) Call.STRERROR.invokeExact(errno);
-            return text.reinterpret(256).getString(0);
-        } catch (Throwable e) {
-            throw new IllegalStateException("strerror cannot throw", e);
-        }
+        long text = callOnce(Call.returningLong(Call.STRERROR, errno)).value;
+        return MemorySegment.ofAddress(text).reinterpret(256).getString(0);
     }
 
     private static boolean isKnownLinux() {
