@@ -27,10 +27,14 @@ public final class Releases {
         if (cluster == null || cluster.equals(VersionPolicy.MIN_CLUSTER)) {
             return undecided;
         }
-        return ALL.stream()
-                .filter(release -> !release.isBefore(cluster.withoutPatch()))
-                .findFirst()
-                .orElse(NEWEST);
+        // Runs for every request, so it avoids a stream.
+        var minor = cluster.withoutPatch();
+        for (var release : ALL) {
+            if (!release.isBefore(minor)) {
+                return release;
+            }
+        }
+        return NEWEST;
     }
 
     /// Returns the release whose rules apply to entries when the cluster has no etcd member.
