@@ -21,12 +21,17 @@ import org.jspecify.annotations.Nullable;
 final class WarmUp {
     private static final Log LOG = Log.of("embed");
     private static final long POLL_MILLIS = 20;
+    private static final String UNDER_LOAD = "the member is under load";
 
     /// How long a member that stops waits for the deletion of the temporary files.
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(2);
 
     /// This many real requests within a second are a load, which needs the processors and compiles the same code.
     private static final long LOAD_REQUESTS = 100;
+
+    /// How long a member that already serves waits before it warms up. The rest of its cluster may still be
+    /// starting on the same processors, and clients that were waiting for it make the warm-up unnecessary.
+    private static final long GRACE_MILLIS = 700;
 
     /// The bounds of a warm-up.
     ///
@@ -39,7 +44,7 @@ final class WarmUp {
         static Limits defaults() {
             return new Limits(
                     Path.of(System.getProperty("java.io.tmpdir")),
-                    8_000,
+                    5_000,
                     Duration.ofSeconds(5),
                     Duration.ofSeconds(15),
                     96L << 20);
@@ -90,6 +95,9 @@ final class WarmUp {
     private void supervise() {
         long startNanos = System.nanoTime();
         try {
+            if (mayServe.isDone()) {
+                awaitGracePeriod();
+            }
             checkHeap();
             if (!stopReason.isDone()) {
                 // This also starts the JDK's timer thread, which must not inherit the muting.
@@ -105,6 +113,17 @@ final class WarmUp {
         }
     }
 
+    private void awaitGracePeriod() {
+        long requestsBefore = realRequests.getAsLong();
+        stopReason
+                .copy()
+                .completeOnTimeout("", GRACE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+        if (realRequests.getAsLong() - requestsBefore >= LOAD_REQUESTS) {
+            stop(UNDER_LOAD);
+        }
+    }
+
     private void watch(Thread client, long startNanos) throws InterruptedException {
         long secondNanos = startNanos;
         long requestsBefore = realRequests.getAsLong();
@@ -115,7 +134,7 @@ final class WarmUp {
                 secondNanos = now;
                 requestsBefore = requests;
             } else if (requests - requestsBefore >= LOAD_REQUESTS) {
-                stop("the member is under load");
+                stop(UNDER_LOAD);
             }
             checkHeap();
             if (stopReason.isDone() || now - startNanos >= limits.delay().toNanos() || !clusterServes.getAsBoolean()) {

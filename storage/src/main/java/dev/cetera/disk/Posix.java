@@ -70,10 +70,10 @@ final class Posix {
 
     /// The functions of the C library, which are linked on first use.
     ///
-    /// Linking generates classes for each signature, which costs a cold JVM about 30 ms of CPU time. So all functions
-    /// share two. That is valid on x86-64 and aarch64, where the first six integer and pointer arguments are passed in
-    /// the same registers whatever their width, and a function ignores those that it does not declare. Only the lower
-    /// half of an `int` result is defined, so callers cast it.
+    /// Linking generates classes for each signature, which takes a cold JVM about 20 ms. So all functions share
+    /// two. That is valid on x86-64 and aarch64, where the first six integer and pointer arguments are passed in
+    /// the same registers whatever their width, and a function ignores those that it does not declare. Only the
+    /// lower half of an `int` result is defined.
     private static final class Call {
         private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
         private static final Linker.Option ERRNO = Linker.Option.captureCallState("errno");
@@ -144,8 +144,7 @@ final class Posix {
     static int open(Path path, int flags) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var name = arena.allocateFrom(path.toString());
-            var result =
-                    call(Call.returningInt(Call.OPEN, name.address(), flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
+            var result = call(Call.returningInt(Call.OPEN, name.address(), flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
             return (int) checked(result, path);
         }
     }
@@ -163,14 +162,19 @@ final class Posix {
     /// @return the number of bytes read, or 0 at the end of the file
     static int read(int fd, MemorySegment into, long position, Path path) throws IOException {
         return (int) checked(
-                call(state -> (long) Call.BUFFER.invokeExact(Call.PREAD, state, (long) fd, into, into.byteSize(), position)), path);
+                call(state ->
+                        (long) Call.BUFFER.invokeExact(Call.PREAD, state, (long) fd, into, into.byteSize(), position)),
+                path);
     }
 
     static void write(int fd, MemorySegment from, long position, Path path) throws IOException {
         for (long done = 0; done < from.byteSize(); ) {
             var rest = from.asSlice(done);
             long at = position + done;
-            done += checked(call(state -> (long) Call.BUFFER.invokeExact(Call.PWRITE, state, (long) fd, rest, rest.byteSize(), at)), path);
+            done += checked(
+                    call(state ->
+                            (long) Call.BUFFER.invokeExact(Call.PWRITE, state, (long) fd, rest, rest.byteSize(), at)),
+                    path);
         }
     }
 
@@ -257,8 +261,7 @@ final class Posix {
     }
 
     private static boolean fcntl(int fd, int command, int number) {
-        return !call(Call.returningInt(Call.FCNTL, fd, command, number))
-                .failed();
+        return !call(Call.returningInt(Call.FCNTL, fd, command, number)).failed();
     }
 
     /// Faults in a mapping's pages and locks them in memory until it is unmapped.
@@ -268,14 +271,12 @@ final class Posix {
 
     /// Turns readahead off for a mapping. A failure only leaves it on.
     static void adviseRandom(MemorySegment mapping) {
-        var _ = call(
-                Call.returningInt(Call.MADVISE, mapping.address(), mapping.byteSize(), MADV_RANDOM));
+        var _ = call(Call.returningInt(Call.MADVISE, mapping.address(), mapping.byteSize(), MADV_RANDOM));
     }
 
     /// Creates a shared read-only mapping from the start of the file. Closing the arena passes it to [Unmapper].
     static MemorySegment map(int fd, long length, Arena arena, Path path) throws IOException {
-        long address = checked(
-                call(Call.returningLong(Call.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
+        long address = checked(call(Call.returningLong(Call.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
         return MemorySegment.ofAddress(address)
                 .reinterpret(length, arena, _ -> Unmapper.unmap(address, length))
                 .asReadOnly();
