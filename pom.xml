@@ -255,8 +255,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- The parallel collector needs less CPU time than G1. -->
-            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:+UseParallelGC ${cetera.test.jit}</argLine>
+            <!-- The parallel collector needs less CPU time than G1. With this -Xmx it reports a heap of 2 GiB. -->
+            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2304m -XX:+UseParallelGC ${cetera.test.jit}</argLine>
             <environmentVariables>
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->
               <LC_ALL>C.UTF-8</LC_ALL>
