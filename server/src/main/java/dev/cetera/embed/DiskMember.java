@@ -123,7 +123,7 @@ final class DiskMember implements NodeFactory.Running {
             var interceptors = new Interceptors(
                     config.settings(), metrics, member.node(), new KeySizes(member.store()), listeners::add);
             var watches = watches(member, feed, config, limits);
-            binder.bind(member, watches, settings);
+            binder.bind(member.engine(), watches);
             started = true;
             return new DiskMember(member, watches, limits, reclaimer, interceptors);
         } finally {

@@ -7,10 +7,9 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
+import dev.cetera.node.engine.Engine;
 import dev.cetera.node.raft.PendingProposals;
-import dev.cetera.node.runtime.MemberRuntime;
 import dev.cetera.node.spi.CatchUpProgress;
-import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.rpc.watch.WatchLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,13 +37,17 @@ record MetricsBinder(Metrics metrics) {
     }
 
     /// Registers the metrics that are evaluated at scrape time.
-    void bind(MemberRuntime member, WatchLoop watches, MemberConfig config) {
-        metrics.server.proposalsCommitted.follow(() -> member.figures().committed());
-        metrics.server.proposalsApplied.follow(() -> member.figures().applied());
-        metrics.server.proposalsPending.follow(() -> member.figures().pending());
+    void bind(Engine engine, WatchLoop watches) {
+        var config = engine.state().config();
+        var backend = engine.machine().backend();
+        var store = engine.machine().store();
+        var proposer = engine.proposer();
+        metrics.server.proposalsCommitted.follow(() -> engine.state().status().commit());
+        metrics.server.proposalsApplied.follow(engine.state()::appliedIndex);
+        metrics.server.proposalsPending.follow(engine::proposalsWaiting);
         metrics.server.quotaBytes.set((double) config.shownQuotaBytes());
-        metrics.disk.walWriteBytes.follow(() -> member.figures().walBytes());
-        member.backend().observeCommits(phases -> {
+        metrics.disk.walWriteBytes.follow(engine::walBytesWritten);
+        backend.observeCommits(phases -> {
             metrics.disk.commitRebalance.observeNanos(phases.rebalanceNanos());
             metrics.disk.commitSpill.observeNanos(phases.spillNanos());
             metrics.disk.commitWrite.observeNanos(phases.writeNanos());
@@ -53,21 +56,21 @@ record MetricsBinder(Metrics metrics) {
         if (config.walDir() != null) {
             metrics.files.followDirectory("wal", config.logDir());
         }
-        metrics.mvcc.backendBytes.follow(() -> member.backend().size());
-        metrics.mvcc.backendBytesInUse.follow(() -> member.backend().sizeInUse());
-        metrics.mvcc.compactRevision.follow(() -> member.store().view().compactRevision());
-        metrics.mvcc.openReadTransactions.follow(() -> member.backend().openReadTransactions());
-        metrics.mvcc.keys.follow(() -> keys(member.store()));
+        metrics.mvcc.backendBytes.follow(backend::size);
+        metrics.mvcc.backendBytesInUse.follow(backend::sizeInUse);
+        metrics.mvcc.compactRevision.follow(() -> store.view().compactRevision());
+        metrics.mvcc.openReadTransactions.follow(backend::openReadTransactions);
+        metrics.mvcc.keys.follow(() -> keys(store));
         metrics.mvcc.watchStreams.follow(() -> watches.turns().counters().streams());
         metrics.mvcc.watchers.follow(() -> watches.turns().counters().watchers());
         metrics.mvcc.events.follow(() -> watches.turns().counters().events());
         metrics.mvcc.slowWatchers.follow(() -> watches.turns().counters().slowWatchers());
-        var sorts = member.sortMemory();
+        var sorts = engine.sortMemory();
         metrics.memory.follow("sorts", sorts.limitBytes(), sorts::usedBytes, sorts::refusals);
-        var state = member.stateMemory();
-        metrics.memory.follow("state", state.maxBytes(), state::usedBytes, member::growthRefusals);
+        var state = engine.machine().memory();
+        metrics.memory.follow("state", state.maxBytes(), state::usedBytes, proposer.growth()::refusals);
         metrics.memory.follow(
-                "proposals", PendingProposals.MAX_WAITING_BYTES, member::proposalBytes, member::proposalRefusals);
+                "proposals", PendingProposals.MAX_WAITING_BYTES, proposer.requests()::bytes, proposer::backlogRefusals);
         var watch = watches.turns().memory();
         metrics.memory.follow(
                 "watchers",

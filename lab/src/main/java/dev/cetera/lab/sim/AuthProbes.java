@@ -85,7 +85,9 @@ final class AuthProbes {
             compare(
                     authorization.leaseRenew(lease) == null,
                     authModel.allows(
-                            end, this::attached, host.engine().membership().version()),
+                            end,
+                            this::attached,
+                            host.engine().state().membership().version()),
                     user,
                     () -> "keep alive lease " + lease);
         }
@@ -100,7 +102,9 @@ final class AuthProbes {
             compare(
                     authorization.request(request) == null,
                     authModel.allows(
-                            request, this::attached, host.engine().membership().version()),
+                            request,
+                            this::attached,
+                            host.engine().state().membership().version()),
                     user,
                     () -> "request " + kind.getName());
         }

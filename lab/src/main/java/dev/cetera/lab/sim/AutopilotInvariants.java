@@ -104,7 +104,7 @@ final class AutopilotInvariants {
                 () -> host + " could vote twice: it runs under an ID whose directory was lost");
         directory.damaged = false;
         var engine = host.engine();
-        var members = engine.membership().members();
+        var members = engine.state().membership().members();
         if (!members.equals(directory.members)) {
             directory.members = members;
             if (!directory.stray) {
@@ -113,7 +113,7 @@ final class AutopilotInvariants {
             }
         }
         if (engine.machine().backend().committedIndex() >= directory.pendingIndex) {
-            var progress = engine.progress();
+            var progress = engine.state().progress();
             directory.durableRevision = Math.max(directory.durableRevision, directory.pendingRevision);
             directory.pendingIndex = progress.index();
             directory.pendingRevision = progress.revision();

@@ -166,7 +166,7 @@ final class AutopilotProcess {
         }
         return host
                 + (serving ? " sees " : " does not serve, and sees ")
-                + host.engine().membership().members().stream()
+                + host.engine().state().membership().members().stream()
                         .map(member -> (member.learner() ? "learner " : "") + member.name() + member.peerUrls())
                         .toList();
     }
@@ -235,7 +235,7 @@ final class AutopilotProcess {
         host.soon(
                 host.life(),
                 random.nextInt(500) * EventQueue.MILLISECOND,
-                () -> host.engine().fail(StartException.damaged("checksum mismatch in " + Host.BACKEND)));
+                () -> host.engine().shutdown().fail(StartException.damaged("checksum mismatch in " + Host.BACKEND)));
     }
 
     // The launcher
@@ -313,8 +313,8 @@ final class AutopilotProcess {
     /// rejects a caller that was removed.
     private void dial(int life) {
         var engine = host.engine();
-        var peers = new ArrayList<>(engine.membership().members());
-        peers.addAll(engine.link().knownRemotes());
+        var peers = new ArrayList<>(engine.state().membership().members());
+        peers.addAll(engine.environment().link().knownRemotes());
         for (var member : peers) {
             var peer = world.network.at(member.peerUrls().getFirst());
             if (peer == null || peer == host || !world.network.reaches(host, peer)) {
@@ -324,8 +324,8 @@ final class AutopilotProcess {
             if (joiner != null) {
                 joiner.learn(List.of(startedWith.peerUrl()));
             } else if (peer.clusterId() == host.clusterId()
-                    && peer.engine().membership().isRemoved(host.memberId())) {
-                engine.removed();
+                    && peer.engine().state().membership().isRemoved(host.memberId())) {
+                engine.receiver().removed();
             }
         }
         host.soon(life, DIAL_PAUSE, () -> dial(life));
@@ -369,8 +369,8 @@ final class AutopilotProcess {
         @Override
         public void stepped(Host host) {
             deployment.invariants.inspect(AutopilotProcess.this);
-            if (host.leads() && !host.engine().membership().members().equals(members)) {
-                members = host.engine().membership().members();
+            if (host.leads() && !host.engine().state().membership().members().equals(members)) {
+                members = host.engine().state().membership().members();
                 world.stepTaken(AutopilotProcess.this);
             }
         }
@@ -451,7 +451,7 @@ final class AutopilotProcess {
                         host.disk(),
                         host.config(),
                         String.valueOf(failure.getMessage()),
-                        host.engine().membership().members());
+                        host.engine().state().membership().members());
             } catch (IOException | SimulatedCrash failed) {
                 world.trace.add(host.name, "cannot record its damage:", String.valueOf(failed.getMessage()));
             }

@@ -118,7 +118,7 @@ final class BackendFlip {
         } catch (RuntimeException untyped) {
             throw new IllegalStateException(who + " fails without naming the file", untyped);
         } finally {
-            engine.fail(new IOException("the trial is over"));
+            engine.shutdown().fail(new IOException("the trial is over"));
             engine.close();
         }
     }

@@ -115,7 +115,7 @@ final class FinalChecks {
     List<Host> members() {
         return hosts.stream()
                 .filter(host -> host.isUp()
-                        && referenceLog.members().contains(host.engine().memberId()))
+                        && referenceLog.members().contains(host.engine().state().memberId()))
                 .toList();
     }
 
@@ -212,11 +212,13 @@ final class FinalChecks {
         }
         for (var host : running) {
             var engine = host.engine();
-            if (engine.appliedIndex() != engine.status().commit()) {
-                return host + " has applied " + engine.appliedIndex() + ": " + engine.status();
+            if (engine.state().appliedIndex() != engine.state().status().commit()) {
+                return host + " has applied " + engine.state().appliedIndex() + ": "
+                        + engine.state().status();
             }
-            if (engine.status().leader() != leaders.getFirst().engine().memberId()) {
-                return host + " follows " + engine.status().leader();
+            if (engine.state().status().leader()
+                    != leaders.getFirst().engine().state().memberId()) {
+                return host + " follows " + engine.state().status().leader();
             }
             if (host.services() == null) {
                 return host + " does not serve";
@@ -251,10 +253,10 @@ final class FinalChecks {
     private @Nullable String laggingMember() {
         for (var host : members()) {
             var engine = host.engine();
-            if (engine.appliedIndex() != referenceLog.lastIndex()
-                    || engine.status().lastIndex() != referenceLog.lastIndex()) {
-                return host + " has applied " + engine.appliedIndex() + " of " + referenceLog.lastIndex() + ": "
-                        + engine.status();
+            if (engine.state().appliedIndex() != referenceLog.lastIndex()
+                    || engine.state().status().lastIndex() != referenceLog.lastIndex()) {
+                return host + " has applied " + engine.state().appliedIndex() + " of " + referenceLog.lastIndex() + ": "
+                        + engine.state().status();
             }
         }
         return unsettled();
@@ -275,11 +277,13 @@ final class FinalChecks {
             return host + " has " + bytes + " bytes after its newest snapshot";
         }
         // A leader retains entries for a follower that has just installed a snapshot.
-        long inMemory = host.engine().status().lastIndex() - host.engine().firstIndexInMemory() + 1;
+        long inMemory = host.engine().state().status().lastIndex()
+                - host.engine().state().firstIndexInMemory()
+                + 1;
         if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
             return host + " has " + inMemory + " entries in memory, although a snapshot covers most of them";
         }
-        if (host.engine().status().leader() == host.engine().memberId()
+        if (host.engine().state().status().leader() == host.engine().state().memberId()
                 && inMemory > simLimits.logLimits().catchUpEntries()) {
             return host + " leads, and has " + inMemory + " entries in memory that all members have";
         }
@@ -369,7 +373,7 @@ final class FinalChecks {
             referenceLog.checkAll(host, referenceLog.lastIndex());
             var backend = host.engine().machine().backend();
             backend.commit();
-            var fault = BackendInvariants.fault(backend, host.engine().membership());
+            var fault = BackendInvariants.fault(backend, host.engine().state().membership());
             ReferenceLog.check(fault.isEmpty(), () -> host + " has an invalid backend: " + fault.orElse(""));
             digests.add(ReplicaConsistency.of(host.name, backend));
             checkMemberList(host);
@@ -421,8 +425,7 @@ final class FinalChecks {
             referenceLog.expectCorruptAlarm(host.memberId());
             host.reportWrongHashes();
         }
-        await(() ->
-                referenceLog.corruptAlarmCount() > before ? null : "the leader does not detect different keys");
+        await(() -> referenceLog.corruptAlarmCount() > before ? null : "the leader does not detect different keys");
     }
 
     /// Checks the member list, through which clients and new members find the cluster. Attributes published before
@@ -459,7 +462,7 @@ final class FinalChecks {
 
     /// Describes unfinished work or unreleased resources of an idle member, or returns null.
     private @Nullable String leakedResources(Host host) throws IOException {
-        var conf = host.engine().confState();
+        var conf = host.engine().state().confState();
         if (!Set.copyOf(conf.voters()).equals(referenceLog.members())) {
             return host + " has the voters " + conf + ", not " + referenceLog.members();
         }

@@ -11,6 +11,7 @@ import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Timers;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.runtime.CorruptionCheck;
@@ -283,7 +284,7 @@ final class Host implements SimChannel.Target {
     }
 
     boolean leads() {
-        return engine != null && engine.status().role() == Role.LEADER;
+        return engine != null && engine.state().status().role() == Role.LEADER;
     }
 
     boolean hasLed() {
@@ -408,11 +409,11 @@ final class Host implements SimChannel.Target {
         var nodeEnvironment = nodeEnvironment(
                         environment.link(this), environment.peers(this), tokenProvider, this::failed)
                 .withReading(task -> soon(incarnation, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
-                .withContinueSoon(() -> soon(
+                .withContinueSoon(_ -> soon(
                         incarnation,
                         (slowCompactions ? 300 + random.nextInt(2_000) : 5 + random.nextInt(20))
                                 * EventQueue.MILLISECOND,
-                        () -> engine().compactMore()))
+                        () -> engine().timers().continueCompaction()))
                 .withPublished(() -> {
                     published = true;
                     environment.serves(this);
@@ -450,14 +451,14 @@ final class Host implements SimChannel.Target {
         visibility.observe(opened.machine().store());
         indexFaults.remember(disk);
         engine = opened;
-        memberId = opened.memberId();
-        clusterId = opened.clusterId();
+        memberId = opened.state().memberId();
+        clusterId = opened.state().clusterId();
         simServices = SimServices.of(opened, feed, simLimits, clock, new Executors(incarnation));
         log = new LogView(disk, LOG, logListener);
-        every(TICK, Engine::tick);
-        every(COMMIT, Engine::commit);
-        every(SWEEP, Engine::sweep);
-        every(PURGE, Engine::purge);
+        every(TICK, Timers::tick);
+        every(COMMIT, Timers::commit);
+        every(SWEEP, Timers::sweep);
+        every(PURGE, Timers::purge);
         var autopilot = desk().autopilot();
         if (autopilot != null) {
             every(TICK, _ -> autopilot.tick());
@@ -612,7 +613,7 @@ final class Host implements SimChannel.Target {
     private void leave() {
         trace.add(name, "leaves");
         var leaving = engine();
-        leaving.refuseAll();
+        leaving.shutdown().rejectRequests();
         serving().watching().end();
         gone = true;
         var working = simThread;
@@ -923,7 +924,7 @@ final class Host implements SimChannel.Target {
 
     @FunctionalInterface
     private interface PeriodicTask {
-        void call(Engine engine);
+        void call(Timers timers);
     }
 
     /// Schedules a periodic task. Runs missed during a pause all happen when it ends. Members without clock drift
@@ -939,7 +940,7 @@ final class Host implements SimChannel.Target {
                 moment,
                 () -> happen(incarnation, () -> {
                     next(incarnation, moment + period, period, periodicTask);
-                    periodicTask.call(engine());
+                    periodicTask.call(engine().timers());
                     wake();
                 }));
     }

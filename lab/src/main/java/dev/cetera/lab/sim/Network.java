@@ -174,7 +174,7 @@ final class Network {
     /// or from a snapshot.
     void checkAddresses(Host host) {
         var known = Objects.requireNonNull(outgoings.get(host)).known;
-        var wanted = addresses(host.engine().membership());
+        var wanted = addresses(host.engine().state().membership());
         ReferenceLog.check(
                 known.equals(wanted),
                 () -> host + " dials its peers at " + known + ", but its membership has " + wanted);
@@ -232,7 +232,7 @@ final class Network {
         public void send(List<Message> messages) {
             for (var message : messages) {
                 for (var echo : tap.echo(message)) {
-                    sender.soon(life, 0, () -> sender.engine().receive(echo));
+                    sender.soon(life, 0, () -> sender.engine().receiver().receive(echo));
                 }
                 var leaving = tap.leaving(sender, message);
                 if (leaving instanceof Message.Append append
@@ -336,13 +336,13 @@ final class Network {
             }
             to.soon(target, 0, () -> {
                 var inbound = to.engine();
-                if (inbound.membership().isRemoved(message.from())) {
+                if (inbound.state().membership().isRemoved(message.from())) {
                     reportRemoved();
                     return;
                 }
                 // A connecting peer announces its URLs, so that a member without a log can reply.
                 Objects.requireNonNull(outgoings.get(to)).remotes.put(message.from(), sender);
-                if (inbound.receive(message)) {
+                if (inbound.receiver().receive(message)) {
                     tap.arriving(message);
                 } else {
                     trace.add(to.name, "drops", MessageFormatter.of(message));
@@ -359,7 +359,7 @@ final class Network {
         }
 
         private void report(long delayNanos, java.util.function.Consumer<RaftReceiver> report) {
-            sender.soon(life, delayNanos, () -> report.accept(sender.engine()));
+            sender.soon(life, delayNanos, () -> report.accept(sender.engine().receiver()));
         }
 
         private @Nullable Host find(long member) {

@@ -88,7 +88,7 @@ final class QuiescentScenarios {
     /// Renews a lease that has a short checkpoint, then transfers leadership.
     private void renewCheckpointed() throws Exception {
         var leader = leader();
-        if (!Feature.LEASE_CHECKPOINTS.in(leader.engine().membership().version())) {
+        if (!Feature.LEASE_CHECKPOINTS.in(leader.engine().state().membership().version())) {
             return;
         }
         var next = allBut(leader).getFirst();
@@ -103,7 +103,8 @@ final class QuiescentScenarios {
         });
         finalChecks.await(() -> steps.get() == 1 ? null : leader + " does not apply a lease checkpoint");
         long renewed = eventQueue.now();
-        leader.soon(leader.life(), 0, () -> leader.engine().leaseRouter().renew(LEASE, countedBy(steps)));
+        leader.soon(
+                leader.life(), 0, () -> leader.engine().tasks().leaseKeeper().renew(LEASE, countedBy(steps)));
         finalChecks.await(() -> steps.get() == 2 ? null : leader + " does not renew a checkpointed lease");
         // A cluster without space grants no lease.
         boolean granted = leader.engine().machine().leases().exists(LEASE);
@@ -133,7 +134,8 @@ final class QuiescentScenarios {
             eventQueue.runUntil(eventQueue.now() + 10 * EventQueue.MILLISECOND);
         }
         var renewed = new AtomicInteger();
-        leader.soon(leader.life(), 0, () -> leader.engine().leaseRouter().renew(LEASE, countedBy(renewed)));
+        leader.soon(
+                leader.life(), 0, () -> leader.engine().tasks().leaseKeeper().renew(LEASE, countedBy(renewed)));
         eventQueue.runUntil(eventQueue.now() + 20 * EventQueue.MILLISECOND);
         operators.moveLeader(leader, next, _ -> {});
         finalChecks.await(() -> next.leads() ? null : leader + " fails to transfer leadership to " + next);
@@ -187,12 +189,15 @@ final class QuiescentScenarios {
         var renewed = new AtomicInteger();
         var read = new AtomicInteger();
         network.cut(follower, leader);
-        follower.soon(follower.life(), 0, () -> follower.engine().leaseRouter().renew(1, countedBy(renewed)));
+        follower.soon(
+                follower.life(),
+                0,
+                () -> follower.engine().tasks().leaseKeeper().renew(1, countedBy(renewed)));
         for (int i = 0; i < READERS; i++) {
             follower.soon(
                     follower.life(),
                     i * REQUEST_LATENCY / (READERS + 1),
-                    () -> follower.engine().linearize(countedBy(read)));
+                    () -> follower.engine().consensus().linearize(countedBy(read)));
         }
         eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
         network.heal();
@@ -236,12 +241,12 @@ final class QuiescentScenarios {
     /// the power failure that follows, which exposes writes deferred until the next request.
     private void keepLeaderWithoutMinority() throws Exception {
         var leader = leader();
-        long term = leader.engine().status().term();
+        long term = leader.engine().state().status().term();
         isolateMinority(allBut(leader));
         eventQueue.runUntil(eventQueue.now() + QUIET);
         finalChecks.await(() -> transferPending ? "a failed MoveLeader gets no response" : null);
         ReferenceLog.check(
-                leader.leads() && leader.engine().status().term() == term,
+                leader.leads() && leader.engine().state().status().term() == term,
                 () -> leader + " lost leadership of term " + term + " despite a connected quorum");
         network.heal();
     }

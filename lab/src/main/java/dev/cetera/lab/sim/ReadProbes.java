@@ -52,7 +52,7 @@ final class ReadProbes {
 
     /// Records a member's applied index after one of its steps.
     void inspect(Host host) {
-        applied = Math.max(applied, host.engine().appliedIndex());
+        applied = Math.max(applied, host.engine().state().appliedIndex());
     }
 
     void end() {
@@ -66,7 +66,7 @@ final class ReadProbes {
 
     private void sendProbe(Host host) {
         var probe = new Probe(host);
-        host.engine().linearize(probe);
+        host.engine().consensus().linearize(probe);
         eventQueue.in(COMPLETES_WITHIN, probe::requireEnd);
     }
 
@@ -91,9 +91,9 @@ final class ReadProbes {
                     () -> host + " would read at " + index + ", and " + minIndex
                             + " was applied before the read began");
             ReferenceLog.check(
-                    index <= host.engine().appliedIndex(),
+                    index <= host.engine().state().appliedIndex(),
                     () -> host + " would read at " + index + ", and has applied "
-                            + host.engine().appliedIndex());
+                            + host.engine().state().appliedIndex());
         }
 
         @Override

@@ -113,7 +113,7 @@ final class SimPeerClient implements PeerClient {
     private CompletableFuture<Versions> versionsAt(String peerUrl) {
         return send(peerUrl, (peer, response) -> {
             // Omit the program name, so that members propose plaintext passwords, as the reference log expects.
-            response.complete(peer.engine().versions().withProgram(""));
+            response.complete(peer.engine().state().versions().withProgram(""));
         });
     }
 
@@ -122,14 +122,15 @@ final class SimPeerClient implements PeerClient {
         return send(
                 peerUrl,
                 (peer, response) -> response.complete(new ClusterView(
-                        peer.engine().clusterId(), peer.engine().membership().members())));
+                        peer.engine().state().clusterId(),
+                        peer.engine().state().membership().members())));
     }
 
     @Override
     public CompletableFuture<Long> renew(Member leader, long lease) {
         return send(
                 leader.peerUrls().getFirst(),
-                (peer, response) -> peer.engine().renewAsPrimary(lease, to(response, response::complete)));
+                (peer, response) -> peer.engine().tasks().renewAsPrimary(lease, to(response, response::complete)));
     }
 
     private static <T, R> Callback<T> to(CompletableFuture<R> response, Consumer<T> whenDone) {
@@ -151,10 +152,11 @@ final class SimPeerClient implements PeerClient {
         return send(
                 leader.peerUrls().getFirst(),
                 (peer, response) -> peer.engine()
+                        .tasks()
                         .caughtUp(to(
                                 response,
                                 _ -> response.complete(
-                                        peer.engine().leaseRouter().timeToLiveHere(request)))));
+                                        peer.engine().tasks().leaseKeeper().timeToLiveHere(request)))));
     }
 
     @Override
@@ -191,13 +193,13 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<Progress> progress(Member member) {
         return send(member.peerUrls().getFirst(), (peer, response) -> {
-            if (peer.engine().memberId() != member.id()) {
+            if (peer.engine().state().memberId() != member.id()) {
                 return;
             }
             // As in etcd's metrics, the index and the revisions are sampled at different times, in either order.
-            var first = peer.engine().progress();
+            var first = peer.engine().state().progress();
             peer.soon(peer.life(), network.delay(peer, sender), () -> {
-                var second = peer.engine().progress();
+                var second = peer.engine().state().progress();
                 response.complete(
                         first.index() % 2 == 0
                                 ? new Progress(second.index(), first.revision(), first.authRevision())

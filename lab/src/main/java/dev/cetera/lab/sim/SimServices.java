@@ -53,7 +53,7 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
                 },
                 why -> {
                     SimThread.yieldPoint(); // pending requests fail now
-                    engine.fail(why);
+                    engine.shutdown().fail(why);
                 });
         var localNode = new LocalNode(engine, executor);
         var member = WatchContext.of(localNode);

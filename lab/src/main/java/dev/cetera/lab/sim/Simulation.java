@@ -222,17 +222,17 @@ public final class Simulation {
                                 })
                         .withWalOptions(new WalOptions(6_000))
                         .withSizes(simLimits.sizes())
-                        .withContinueSoon(() -> compactionDue = true)
+                        .withContinueSoon(_ -> compactionDue = true)
                         .withPublished(() -> published = true));
         indexChecks.started(member.machine());
         visibility.observe(member.machine().store());
         indexFaults.remember(disk);
         long contained = member.machine().backend().consistentIndex();
-        member.tick();
+        member.timers().tick();
         for (int turns = 0; !published; turns++) {
             check(turns < MAX_TURNS_TO_START, "the member doesn't come up");
             if (turns % 100 == 99) {
-                member.tick();
+                member.timers().tick();
                 retryAfterFullDisk(member);
             }
             for (var stage : Engine.Stage.values()) {
@@ -247,10 +247,10 @@ public final class Simulation {
 
     /// Runs the periodic work of a member whose applier waits for the disk.
     private void retryAfterFullDisk(Engine member) {
-        if (member.appliedIndex() < member.status().commit()) {
+        if (member.state().appliedIndex() < member.state().status().commit()) {
             time.nanos += 100_000_000L;
-            member.commit();
-            member.sweep();
+            member.timers().commit();
+            member.timers().sweep();
         }
     }
 
@@ -380,22 +380,22 @@ public final class Simulation {
             }
             case 3 -> {
                 time.nanos += 1_000_000L * random.nextInt(30);
-                member.tick();
+                member.timers().tick();
             }
-            case 4 -> member.commit();
+            case 4 -> member.timers().commit();
             case 5 -> {
                 if (compactionDue) {
                     compactionDue = false;
-                    member.compactMore();
+                    member.timers().continueCompaction();
                 }
             }
             case 6 -> {
                 if (random.nextInt(4) == 0) {
-                    member.purge();
+                    member.timers().purge();
                 } else if (random.nextInt(20) == 0) {
                     member.machine().backend().defragment();
                 } else if (random.nextInt(10) == 0) {
-                    member.sweep();
+                    member.timers().sweep();
                 }
             }
             default -> {
@@ -466,7 +466,7 @@ public final class Simulation {
             check(turns < MAX_TURNS_TO_START, pending.size() + " requests or a compaction never end");
             time.nanos += 1_000_000L; // work deferred by a full disk is retried only after some time
             if (turns % 100 == 99) {
-                member.commit(); // writes may be waiting for the periodic commit
+                member.timers().commit(); // writes may be waiting for the periodic commit
                 retryAfterFullDisk(member);
             }
             for (var stage : Engine.Stage.values()) {
@@ -475,14 +475,15 @@ public final class Simulation {
             busy = compactionDue || !pending.isEmpty();
             if (compactionDue) {
                 compactionDue = false;
-                member.compactMore();
+                member.timers().continueCompaction();
             }
         }
         var difference = difference(model, member);
         check(difference == null, String.valueOf(difference));
         checkHistory(member);
         member.machine().backend().commit();
-        var fault = BackendInvariants.fault(member.machine().backend(), member.membership());
+        var fault = BackendInvariants.fault(
+                member.machine().backend(), member.state().membership());
         check(fault.isEmpty(), fault.orElse(""));
         IndexChecks.verify(member.machine());
     }

@@ -109,7 +109,9 @@ final class SnapshotTransfer {
             close(snapshot.database());
             long member = snapshot.message().to();
             sender.soon(
-                    senderLife, EventQueue.MILLISECOND, () -> sender.engine().snapshotDelivered(member, arrived));
+                    senderLife,
+                    EventQueue.MILLISECOND,
+                    () -> sender.engine().receiver().snapshotDelivered(member, arrived));
         }
     }
 
@@ -189,10 +191,11 @@ final class SnapshotTransfer {
             var message = link.onTheWire(snapshot.message());
             int offset = 0;
             if (manifest == null) {
-                sink = to.engine().receiveSnapshot(message);
+                sink = to.engine().receiver().receiveSnapshot(message);
             } else {
-                var resumption =
-                        repeating ? new Resumption.From(0) : to.engine().resumption(manifest);
+                var resumption = repeating
+                        ? new Resumption.From(0)
+                        : to.engine().receiver().resumption(manifest);
                 if (!(resumption instanceof Resumption.From(long from))) {
                     link.count("not needed");
                     finish(resumption instanceof Resumption.Delivered);
@@ -201,7 +204,7 @@ final class SnapshotTransfer {
                 offset = Math.toIntExact(from);
                 receiverLife = receiverLife < 0 ? life : receiverLife;
                 link.count(offset == 0 ? "begun" : life == receiverLife ? "resumed" : "resumed after a restart");
-                sink = to.engine().resumeSnapshot(message, manifest, offset);
+                sink = to.engine().receiver().resumeSnapshot(message, manifest, offset);
                 injectFault(bytes, offset);
                 System.arraycopy(bytes, offset, delivered, offset, bytes.length - offset);
             }

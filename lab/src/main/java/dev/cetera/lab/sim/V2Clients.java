@@ -73,7 +73,7 @@ final class V2Clients {
         closeWatch();
         hosts.stream()
                 .filter(V2Clients::serves)
-                .max(Comparator.comparingLong(host -> host.engine().appliedIndex()))
+                .max(Comparator.comparingLong(host -> host.engine().state().appliedIndex()))
                 .ifPresent(host -> {
                     checker.finish(openWatch(host).watcher.startIndex());
                     closeWatch();
@@ -162,6 +162,8 @@ final class V2Clients {
     /// Delivers a request to the leader as if another member had forwarded it.
     static void forwardTo(Host leader, Request request) {
         var payload = new Message.Payload(EntryType.NORMAL, request.toByteArray());
-        var _ = leader.engine().receive(new Message.Propose(leader.memberId(), leader.memberId(), List.of(payload)));
+        var _ = leader.engine()
+                .receiver()
+                .receive(new Message.Propose(leader.memberId(), leader.memberId(), List.of(payload)));
     }
 }

@@ -16,7 +16,6 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.Progress;
 import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.snapshot.PendingSnapshots;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies committed entries to the state machine in order and completes the requests that wait for them.
 ///
-/// Confined to the "apply" loop, except [#appliedIndex], [#progress] and [#isWaiting].
+/// Confined to the "apply" loop. Other threads read its [AppliedState].
 public final class Applier implements Loop.Work<Applier.Task> {
     public sealed interface Task {
         record Committed(List<Entry> entries) implements Task {}
@@ -141,6 +140,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private static final Log MVCC_LOG = Log.of("mvcc");
 
     private final StateMachine machine;
+    private final AppliedState state;
     private final PendingProposals<Outcome<?>> proposals;
     private final PendingProposals<V2Outcome> v2Proposals;
     private final MemoryAlarm memoryAlarm;
@@ -171,9 +171,6 @@ public final class Applier implements Loop.Work<Applier.Task> {
     /// The request whose changes have spilled to disk in the current batch, or 0.
     private long spilledRequest;
 
-    private volatile boolean waiting;
-    private volatile Progress progress;
-
     /// Raft's configuration at the last applied entry.
     private ConfState conf;
 
@@ -188,10 +185,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private long lastStartedTerm;
 
     private long nextRefusalLogNanos;
-    private volatile long appliedIndex;
 
     public Applier(
             StateMachine machine,
+            AppliedState state,
             Proposer proposer,
             Effects effects,
             TimeSource time,
@@ -207,6 +204,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             LogLimits logLimits,
             SnapshotMeta snapshot) {
         this.machine = machine;
+        this.state = state;
         this.proposals = proposer.requests();
         this.v2Proposals = proposer.v2Requests();
         this.memoryAlarm = new MemoryAlarm(machine, proposer, time);
@@ -228,12 +226,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.snapshotIndex = snapshot.index();
         this.appliedTerm = snapshot.term();
         this.nextRefusalLogNanos = time.nanos();
-        this.appliedIndex = snapshot.index();
         this.conf = snapshot.conf();
         this.releases = releases;
         this.hasDiverged = hasDiverged;
         this.backpressure = backpressure;
-        this.progress = progressOf(machine);
         machine.respondTo(proposals::isWaiting);
         machine.onSpill(this::spilling);
     }
@@ -241,28 +237,6 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private void spilling(long requestId) {
         spilledRequest = requestId;
         proposals.setTimeout(requestId, SPILL_TIMEOUT_NANOS);
-    }
-
-    /// Reads the progress from the backend, whose state is ahead of the applied index during a WAL replay.
-    private static Progress progressOf(StateMachine machine) {
-        return new Progress(
-                machine.backend().consistentIndex(),
-                machine.store().view().revision(),
-                machine.accounts().now().revision());
-    }
-
-    /// Returns the progress as of the last applied entry.
-    public Progress progress() {
-        return progress;
-    }
-
-    /// Returns whether an entry may be waiting for [Task.Resume].
-    public boolean isWaiting() {
-        return waiting || backpressure.isWaiting();
-    }
-
-    public long appliedIndex() {
-        return appliedIndex;
     }
 
     @Override
@@ -283,7 +257,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 case Task.CreateSnapshot() -> {}
                 case Task.ReleaseMemory() -> releaseMemory = true;
                 case Task.RetrySnapshot() -> {
-                    if (appliedIndex >= machine.membershipIndex()) {
+                    if (state.index >= machine.membershipIndex()) {
                         snapshot();
                     }
                 }
@@ -328,9 +302,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     /// Applies entries until one has to wait, and returns the number applied.
     private int apply(List<Entry> entries) throws IOException {
-        if (entries.getFirst().index() != appliedIndex + 1) {
+        if (entries.getFirst().index() != state.index + 1) {
             throw new IllegalStateException(
-                    "entry " + entries.getFirst().index() + " cannot follow the applied index " + appliedIndex);
+                    "entry " + entries.getFirst().index() + " cannot follow the applied index " + state.index);
         }
         int count = 0;
         for (var entry : entries) {
@@ -353,8 +327,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
             }
             backpressure.onApplied();
             count++;
-            progress = progressOf(machine);
-            appliedIndex = entry.index();
+            state.progress = AppliedState.progressOf(machine);
+            state.index = entry.index();
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
             long took = time.nanos() - startNanos;
@@ -406,12 +380,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    /// Returns the release to apply a request as, or null if it is not known yet. Sets `waiting` first, so that a
+    /// Returns the release to apply a request as, or null if it is not known yet. Sets the flag first, so that a
     /// peer's response that arrives during the lookup triggers a [Task.Resume].
     private @Nullable Version releaseFor(long requestId, Version fallback) {
-        waiting = true;
+        state.waitsForRelease = true;
         var release = releases.releaseFor(requestId, fallback);
-        waiting = release == null;
+        state.waitsForRelease = release == null;
         return release;
     }
 
@@ -449,9 +423,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     private void install(Snapshot snapshot) throws IOException {
         var meta = snapshot.meta();
-        if (meta.index() <= appliedIndex) {
+        if (meta.index() <= state.index) {
             throw new IllegalStateException(
-                    "snapshot index [" + meta.index() + "] should > appliedi[" + appliedIndex + "] + 1");
+                    "snapshot index [" + meta.index() + "] should > appliedi[" + state.index + "] + 1");
         }
         effects.installing();
         var unfinished = snapshotInstaller.install(snapshot, snapshotIndex);
@@ -459,8 +433,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         bytesSinceSnapshot = 0;
         appliedTerm = meta.term();
         conf = meta.conf();
-        progress = progressOf(machine);
-        appliedIndex = meta.index();
+        state.progress = AppliedState.progressOf(machine);
+        state.index = meta.index();
         readiness.applied(machine.members().now().version());
         effects.installed(meta, unfinished);
         SnapshotInstaller.finished(meta.index());
@@ -471,9 +445,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private void createOutgoingSnapshot() {
         for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
             if (appliedTerm <= request.term()
-                    && appliedIndex >= machine.membershipIndex()
+                    && state.index >= machine.membershipIndex()
                     && !hasDiverged.getAsBoolean()) {
-                var meta = new SnapshotMeta(appliedIndex, appliedTerm, conf);
+                var meta = new SnapshotMeta(state.index, appliedTerm, conf);
                 effects.depart(new InstallSnapshot(
                         request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveLegacy())));
                 return;
@@ -556,10 +530,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
     /// Takes a snapshot at the applied index. The raft log up to that index can be discarded once the snapshot is
     /// on disk.
     private void snapshot() {
-        LOG.info("start to snapshot (applied: " + appliedIndex + ", lastsnap: " + snapshotIndex + ")");
-        snapshotIndex = appliedIndex;
+        LOG.info("start to snapshot (applied: " + state.index + ", lastsnap: " + snapshotIndex + ")");
+        snapshotIndex = state.index;
         bytesSinceSnapshot = 0;
-        effects.snapshot(new Snapshot(new SnapshotMeta(appliedIndex, appliedTerm, conf), machine.takeSnapshot()));
+        effects.snapshot(new Snapshot(new SnapshotMeta(state.index, appliedTerm, conf), machine.takeSnapshot()));
     }
 
     private static void logAlarms(List<AlarmMember> before, List<AlarmMember> after) {

@@ -2,8 +2,10 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.KnownMember;
 import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.bootstrap.ClusterHistory;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.spi.PeerClient;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,27 +19,29 @@ final class Announcer {
     /// Several rounds fit into the two election timeouts for which an initial member listens before it bootstraps.
     private static final int ROUNDS_PER_ELECTION = 2;
 
-    private final Engine engine;
+    private final MemberState state;
+    private final PeerClient peerClient;
     private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
     private long nextNanos;
 
-    Announcer(Engine engine) {
-        this.engine = engine;
-        this.nextNanos = engine.time().nanos();
+    Announcer(MemberState state, TimeSource time, PeerClient peerClient) {
+        this.state = state;
+        this.peerClient = peerClient;
+        this.nextNanos = time.nanos();
     }
 
     void tick(long now, ClusterHistory history) {
         if (now - nextNanos < 0) {
             return;
         }
-        nextNanos = now + engine.config().electionNanos() / ROUNDS_PER_ELECTION;
+        nextNanos = now + state.config().electionNanos() / ROUNDS_PER_ELECTION;
         for (var known : history.members()) {
             var url = known.getPeerURL();
             if (isFormer(known) && inFlight.add(url)) {
-                var _ = engine.peers()
+                var _ = peerClient
                         .report(url)
                         .thenCompose(report -> isRelated(report, url, history)
-                                ? engine.peers().announce(url, engine.config().peerUrls())
+                                ? peerClient.announce(url, state.config().peerUrls())
                                 : CompletableFuture.completedFuture(null))
                         .whenComplete((_, _) -> inFlight.remove(url));
             }
@@ -45,7 +49,7 @@ final class Announcer {
     }
 
     private boolean isFormer(KnownMember known) {
-        return engine.membership().members().stream()
+        return state.membership().members().stream()
                 .noneMatch(member -> member.peerUrls().contains(known.getPeerURL()));
     }
 

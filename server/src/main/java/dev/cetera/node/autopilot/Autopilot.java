@@ -9,6 +9,8 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
@@ -16,12 +18,15 @@ import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.raft.ConfChange;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /// Runs a member's autopilot: observes the cluster while there may be work, and carries out one step at a time. A
@@ -37,7 +42,11 @@ public final class Autopilot {
 
     private static final Log LOG = Log.of("autopilot");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Proposer proposer;
+    private final TimeSource time;
+    private final Metrics metrics;
+    private final Consumer<Throwable> fatal;
     private final Observer observer;
     private final JoinRequests joinRequests;
     private final QuotaTask quota;
@@ -63,15 +72,20 @@ public final class Autopilot {
     /// @param keyHashes computes hashes of all keys
     public Autopilot(
             Engine engine, BlockingExecutor passwords, BlockingExecutor maintenance, BlockingExecutor keyHashes) {
-        this.engine = engine;
-        this.quota = new QuotaTask(engine, maintenance);
-        this.recorder = new HistoryRecorder(engine, maintenance);
-        this.announcer = new Announcer(engine);
-        this.claims = new ClaimCollector(engine, recorder);
-        this.observer = new Observer(engine, quota::activity, recorder::history);
-        this.joinRequests = new JoinRequests(engine, passwords);
-        this.hashCheck = new HashCheck(engine, keyHashes);
-        this.nextRoundNanos = engine.time().nanos();
+        var environment = engine.environment();
+        this.state = engine.state();
+        this.proposer = engine.proposer();
+        this.time = environment.time();
+        this.metrics = environment.metrics();
+        this.fatal = engine.shutdown()::fail;
+        this.quota = new QuotaTask(state, proposer, engine::isCompacting, time, metrics, maintenance);
+        this.recorder = new HistoryRecorder(state, engine.disk(), environment.link(), time, maintenance);
+        this.announcer = new Announcer(state, time, environment.peers());
+        this.claims = new ClaimCollector(state, time, environment.peers(), recorder);
+        this.observer = Observer.of(engine, quota::activity, recorder::history);
+        this.joinRequests = new JoinRequests(state, engine.consensus(), environment.hashing(), time, passwords);
+        this.hashCheck = new HashCheck(state, environment.link(), environment.peers(), time, keyHashes);
+        this.nextRoundNanos = time.nanos();
         this.quorumSeenNanos = nextRoundNanos;
     }
 
@@ -91,7 +105,7 @@ public final class Autopilot {
     }
 
     private void checkPromoted() {
-        var self = engine.membership().member(engine.memberId());
+        var self = state.membership().member(state.memberId());
         if (self != null && !self.learner()) {
             promoted.complete(null);
         }
@@ -99,7 +113,7 @@ public final class Autopilot {
 
     /// See [dev.cetera.node.PeerRequestHandler#join].
     public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
-        if (engine.status().leader() == 0) {
+        if (state.status().leader() == 0) {
             var waits = lastPlan.waits();
             callback.done(JoinResponse.newBuilder()
                     .setReason(waits.isEmpty() ? "waiting for a leader" : waits.getFirst())
@@ -115,7 +129,7 @@ public final class Autopilot {
                         .setReason(refusal)
                         .build();
             } else if (response == null) {
-                nextRoundNanos = engine.time().nanos();
+                nextRoundNanos = time.nanos();
                 response = JoinResponse.getDefaultInstance();
             }
             callback.done(response);
@@ -124,12 +138,12 @@ public final class Autopilot {
 
     /// Starts the work that is due. Called on every tick, from one thread.
     public void tick() {
-        long now = engine.time().nanos();
+        long now = time.nanos();
         checkPromoted();
         recorder.tick(now);
         claims.tick(now);
         announcer.tick(now, recorder.history());
-        if (engine.status().leader() != 0) {
+        if (state.status().leader() != 0) {
             quota.tick();
             hashCheck.tick(now);
         }
@@ -150,30 +164,30 @@ public final class Autopilot {
                 LOG.warning("an autopilot step failed and will be planned again: "
                         + CompletableFutures.cause(failed).getMessage());
             }
-            nextRoundNanos = engine.time().nanos() + pauseNanos;
+            nextRoundNanos = time.nanos() + pauseNanos;
             running.set(false);
         });
     }
 
     private boolean mayHaveWork() {
-        return engine.status().leader() == 0
-                || engine.divergence() != null
-                || !engine.machine().alarms().list().isEmpty()
-                || engine.membership().members().stream().anyMatch(Member::learner);
+        return state.status().leader() == 0
+                || state.divergence() != null
+                || !state.machine().alarms().list().isEmpty()
+                || state.membership().members().stream().anyMatch(Member::learner);
     }
 
     private CompletableFuture<?> act(Observation cluster) {
-        long now = engine.time().nanos();
+        long now = time.nanos();
         if (cluster.hasQuorum()) {
             quorumSeenNanos = now;
         }
         boolean quiet = !cluster.hasQuorum()
-                && now - quorumSeenNanos < QUIET_ELECTIONS * engine.config().electionNanos();
+                && now - quorumSeenNanos < QUIET_ELECTIONS * state.config().electionNanos();
         var plan = quiet ? Plan.NONE : Planner.plan(cluster);
         pauseNanos = plan.equals(lastPlan) ? Math.min(pauseNanos * 3 / 2, MAX_PAUSE_NANOS) : MIN_PAUSE_NANOS;
         lastPlan = plan;
         boolean coordinates = cluster.coordinator() == cluster.self();
-        if (coordinates || !cluster.hasQuorum() || engine.divergence() != null) {
+        if (coordinates || !cluster.hasQuorum() || state.divergence() != null) {
             plan.waits().stream()
                     .filter(wait -> !loggedWaits.contains(wait))
                     .forEach(wait -> LOG.warning("autopilot is " + wait));
@@ -195,17 +209,16 @@ public final class Autopilot {
                 reconfigure(AutopilotAction.PROMOTE, text, request -> Members.promote(request, learner));
             case Plan.Disarm(var alarm, var text) -> disarm(alarm, text);
             case Plan.StopForRepair(var text) -> {
-                AutopilotAction.STOP_FOR_REPAIR.record(engine.metrics(), text);
-                engine.fail(StartException.damaged("this member has diverged: " + engine.divergence()));
+                AutopilotAction.STOP_FOR_REPAIR.record(metrics, text);
+                fatal.accept(StartException.damaged("this member has diverged: " + state.divergence()));
                 yield CompletableFuture.completedFuture(null);
             }
         };
     }
 
     private CompletableFuture<?> reconfigure(AutopilotAction action, String text, LongFunction<ConfChange> change) {
-        action.record(engine.metrics(), text);
-        return CompletableFutures.<ConfChangeResult>of(
-                        callback -> engine.proposer().reconfigure(change, callback))
+        action.record(metrics, text);
+        return CompletableFutures.<ConfChangeResult>of(callback -> proposer.reconfigure(change, callback))
                 .thenAccept(result -> {
                     if (result instanceof ConfChangeResult.Refused(var why)) {
                         LOG.warning("the cluster rejected the step of autopilot: " + why);
@@ -214,12 +227,12 @@ public final class Autopilot {
     }
 
     private CompletableFuture<?> disarm(AlarmMember alarm, String text) {
-        AutopilotAction.DISARM.record(engine.metrics(), text);
+        AutopilotAction.DISARM.record(metrics, text);
         var request = InternalRaftRequest.newBuilder()
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                         .setMemberID(alarm.getMemberID())
                         .setAlarm(alarm.getAlarm()));
-        return CompletableFutures.<Outcome<?>>of(callback -> engine.proposer().propose(request, callback));
+        return CompletableFutures.<Outcome<?>>of(callback -> proposer.propose(request, callback));
     }
 }

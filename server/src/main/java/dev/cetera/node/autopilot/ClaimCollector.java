@@ -2,7 +2,9 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.Member;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.spi.PeerClient;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -13,25 +15,27 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ClaimCollector {
     private static final int ROUNDS_PER_ELECTION = 4;
 
-    private final Engine engine;
+    private final MemberState state;
+    private final PeerClient peerClient;
     private final HistoryRecorder recorder;
     private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
     private long nextNanos;
 
-    ClaimCollector(Engine engine, HistoryRecorder recorder) {
-        this.engine = engine;
+    ClaimCollector(MemberState state, TimeSource time, PeerClient peerClient, HistoryRecorder recorder) {
+        this.state = state;
+        this.peerClient = peerClient;
         this.recorder = recorder;
-        this.nextNanos = engine.time().nanos();
+        this.nextNanos = time.nanos();
     }
 
     void tick(long now) {
         if (now - nextNanos < 0) {
             return;
         }
-        nextNanos = now + engine.config().electionNanos() / ROUNDS_PER_ELECTION;
-        for (var member : engine.membership().members()) {
+        nextNanos = now + state.config().electionNanos() / ROUNDS_PER_ELECTION;
+        for (var member : state.membership().members()) {
             if (!member.started() && !recorder.history().hasId(member.id()) && inFlight.add(member.id())) {
-                var _ = engine.peers()
+                var _ = peerClient
                         .report(member.peerUrls().getFirst())
                         .thenAccept(report -> onReport(member, report))
                         .whenComplete((_, _) -> inFlight.remove(member.id()));

@@ -2,10 +2,13 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.CompletableFutures;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.node.task.PeerHashes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +35,10 @@ final class HashCheck {
         INCONCLUSIVE
     }
 
-    private final Engine engine;
+    private final MemberState state;
+    private final RaftTransport transport;
+    private final PeerClient peerClient;
+    private final TimeSource time;
     private final BlockingExecutor keyHashes;
 
     private volatile boolean running;
@@ -42,17 +48,25 @@ final class HashCheck {
     private boolean suspected;
     private boolean alarmSeen;
 
-    HashCheck(Engine engine, BlockingExecutor keyHashes) {
-        this.engine = engine;
+    HashCheck(
+            MemberState state,
+            RaftTransport transport,
+            PeerClient peerClient,
+            TimeSource time,
+            BlockingExecutor keyHashes) {
+        this.state = state;
+        this.transport = transport;
+        this.peerClient = peerClient;
+        this.time = time;
         this.keyHashes = keyHashes;
-        this.nextNanos = engine.time().nanos() + FIRST_DELAY_NANOS;
+        this.nextNanos = time.nanos() + FIRST_DELAY_NANOS;
     }
 
     void tick(long now) {
-        if (running || engine.divergence() != null) {
+        if (running || state.divergence() != null) {
             return;
         }
-        boolean alarm = engine.machine().alarms().raised(AlarmType.CORRUPT);
+        boolean alarm = state.machine().alarms().raised(AlarmType.CORRUPT);
         if (alarm && !alarmSeen) {
             nextNanos = now;
         }
@@ -61,7 +75,7 @@ final class HashCheck {
             return;
         }
         if (revision == 0) {
-            revision = engine.machine().store().view().revision();
+            revision = state.machine().store().view().revision();
             nextNanos = now + REVISION_AGE_NANOS;
             return;
         }
@@ -73,19 +87,19 @@ final class HashCheck {
     }
 
     private CompletableFuture<Verdict> compare(long at) {
-        var voters = engine.membership().members().stream()
+        var voters = state.membership().members().stream()
                 .filter(member -> !member.learner())
                 .toList();
         var peers = voters.stream()
-                .filter(member -> member.id() != engine.memberId()
-                        && engine.link().activeSince(member.id()).isPresent())
+                .filter(member -> member.id() != state.memberId()
+                        && transport.activeSince(member.id()).isPresent())
                 .toList();
         if (peers.size() < Observation.quorum(voters.size())) {
             return CompletableFuture.completedFuture(Verdict.INCONCLUSIVE);
         }
-        return CompletableFutures.on(keyHashes, () -> engine.machine().hashKv(at, engine.usableVersion()))
-                .thenCompose(own -> PeerHashes.fetch(engine.peers(), peers, at)
-                        .thenApply(hashes -> verdict(engine.memberId(), own, hashes, voters.size())));
+        return CompletableFutures.on(keyHashes, () -> state.machine().hashKv(at, state.usableVersion()))
+                .thenCompose(own -> PeerHashes.fetch(peerClient, peers, at)
+                        .thenApply(hashes -> verdict(state.memberId(), own, hashes, voters.size())));
     }
 
     static Verdict verdict(long self, KvHash own, PeerHashes peers, int voters) {
@@ -99,12 +113,12 @@ final class HashCheck {
             case MINORITY -> 0;
             case INCONCLUSIVE -> retryNanos;
         };
-        nextNanos = engine.time().nanos() + pause;
+        nextNanos = time.nanos() + pause;
         retryNanos = verdict == Verdict.INCONCLUSIVE ? Math.min(2 * retryNanos, INTERVAL_NANOS) : FIRST_DELAY_NANOS;
         if (verdict == Verdict.MINORITY && suspected) {
             var difference = "the hash of its keys at revision " + revision + " differs from that of the majority";
             LOG.error("this member has diverged and stops serving clients: " + difference);
-            engine.declareDiverged(difference);
+            state.declareDiverged(difference);
         }
         suspected = verdict == Verdict.MINORITY || (suspected && verdict == Verdict.INCONCLUSIVE);
         revision = 0;

@@ -2,13 +2,16 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.KnownMember;
 import dev.cetera.cluster.Member;
+import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.AutopilotFile;
 import dev.cetera.node.bootstrap.ClusterHistory;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.spi.RaftTransport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +24,10 @@ final class HistoryRecorder {
     private static final long RETRY_NANOS = 10_000_000_000L;
     private static final Log LOG = Log.of("autopilot");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Disk disk;
+    private final RaftTransport transport;
+    private final TimeSource time;
     private final BlockingExecutor files;
 
     /// The first claim to each member ID, until it is stored. A claim is reported only then.
@@ -33,23 +39,26 @@ final class HistoryRecorder {
     private volatile long nextWriteNanos;
     private List<Member> recorded = List.of();
 
-    HistoryRecorder(Engine engine, BlockingExecutor files) {
-        this.engine = engine;
+    HistoryRecorder(MemberState state, Disk disk, RaftTransport transport, TimeSource time, BlockingExecutor files) {
+        this.state = state;
+        this.disk = disk;
+        this.transport = transport;
+        this.time = time;
         this.files = files;
-        this.nextWriteNanos = engine.time().nanos();
-        var dir = engine.config().memberDir();
-        var known = new ClusterHistory(engine.clusterId(), List.of(), List.of());
+        this.nextWriteNanos = time.nanos();
+        var dir = state.config().memberDir();
+        var known = new ClusterHistory(state.clusterId(), List.of(), List.of());
         try {
-            stored = ClusterHistory.read(engine.disk(), dir);
-            known = stored.clusterId() != engine.clusterId()
-                    ? known.with(AutopilotFile.read(engine.disk(), dir).members().stream()
+            stored = ClusterHistory.read(disk, dir);
+            known = stored.clusterId() != state.clusterId()
+                    ? known.with(AutopilotFile.read(disk, dir).members().stream()
                             .filter(Member::started)
                             .toList())
                     : stored;
         } catch (IOException failed) {
             LOG.warning("cannot read the former members (" + IoErrors.of(failed) + ")");
         }
-        this.history = known.with(ClusterHistory.ofFlags(engine.config()));
+        this.history = known.with(ClusterHistory.ofFlags(state.config()));
     }
 
     ClusterHistory history() {
@@ -69,19 +78,19 @@ final class HistoryRecorder {
 
     void tick(long now) {
         // A member without a name is recorded once it has connected, so that no other process takes its ID.
-        var members = engine.membership().members().stream()
-                .filter(member -> member.started()
-                        || engine.link().activeSince(member.id()).isPresent())
+        var members = state.membership().members().stream()
+                .filter(member ->
+                        member.started() || transport.activeSince(member.id()).isPresent())
                 .toList();
         if (!members.equals(recorded)) {
             recorded = members;
             var merged = history.with(members);
             history = merged.without(known -> known.getName().isEmpty()
-                            && (engine.membership().isRemoved(known.getID())
+                            && (state.membership().isRemoved(known.getID())
                                     || members.stream()
                                             .anyMatch(member -> member.id() == known.getID() && member.started())))
                     // The dropped entries may have replaced those of --join.
-                    .with(ClusterHistory.ofFlags(engine.config()));
+                    .with(ClusterHistory.ofFlags(state.config()));
         }
         if (!writing && now - nextWriteNanos >= 0) {
             var next = mergeClaims();
@@ -100,7 +109,7 @@ final class HistoryRecorder {
         }
         pendingClaims
                 .keySet()
-                .removeIf(id -> history.hasId(id) || engine.membership().member(id) == null);
+                .removeIf(id -> history.hasId(id) || state.membership().member(id) == null);
         var next = history;
         for (var claim : pendingClaims.values()) {
             next = next.withClaim(claim);
@@ -112,11 +121,11 @@ final class HistoryRecorder {
         writing = true;
         var _ = CompletableFutures.<Boolean>of(callback -> files.later(callback, () -> {
                     try {
-                        next.write(engine.disk(), engine.config().memberDir());
+                        next.write(disk, state.config().memberDir());
                         stored = next;
                     } catch (IOException failed) {
                         LOG.warning("cannot store the former members (" + IoErrors.of(failed) + ")");
-                        nextWriteNanos = engine.time().nanos() + RETRY_NANOS;
+                        nextWriteNanos = time.nanos() + RETRY_NANOS;
                     }
                     callback.done(true);
                 }))

@@ -4,13 +4,16 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.auth.AuthInfo;
+import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.PeerUrls;
 import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.JoinCredentials;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Consensus;
+import dev.cetera.node.engine.MemberState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,14 +33,25 @@ final class JoinRequests {
 
     private record Pending(String name, List<String> peerUrls, boolean identified, long firstNanos, long lastNanos) {}
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Consensus consensus;
+    private final PasswordHasher passwordHasher;
+    private final TimeSource time;
     private final BlockingExecutor passwords;
 
     @GuardedBy("this")
     private final Map<Long, Pending> pending = new LinkedHashMap<>();
 
-    JoinRequests(Engine engine, BlockingExecutor passwords) {
-        this.engine = engine;
+    JoinRequests(
+            MemberState state,
+            Consensus consensus,
+            PasswordHasher passwordHasher,
+            TimeSource time,
+            BlockingExecutor passwords) {
+        this.state = state;
+        this.consensus = consensus;
+        this.passwordHasher = passwordHasher;
+        this.time = time;
         this.passwords = passwords;
     }
 
@@ -52,7 +66,7 @@ final class JoinRequests {
                     + MAX_CERTIFICATES + " certificates");
             return;
         }
-        if (request.getClusterID() != 0 && request.getClusterID() != engine.clusterId()) {
+        if (request.getClusterID() != 0 && request.getClusterID() != state.clusterId()) {
             // Not a permanent refusal: the address has changed hands since the caller's query.
             callback.refused(Refusal.NOT_CAPABLE);
             return;
@@ -75,13 +89,13 @@ final class JoinRequests {
             accept.run();
         } else {
             // A member that lags may not know that authentication has been enabled.
-            engine.linearize(Callback.onTheWayTo(callback, _ -> authorize(request, credentials, callback, accept)));
+            consensus.linearize(Callback.onTheWayTo(callback, _ -> authorize(request, credentials, callback, accept)));
         }
     }
 
     private void authorize(
             JoinRequest request, JoinCredentials credentials, Callback<String> callback, Runnable accept) {
-        var auth = engine.machine().accounts().now();
+        var auth = state.machine().accounts().now();
         if (!auth.enabled()) {
             passwords.later(callback, () -> {
                 var rejection = credentials.clientRejection().get();
@@ -100,7 +114,7 @@ final class JoinRequests {
             passwords.later(callback, () -> {
                 var hash = auth.passwordHash(request.getUser());
                 if (hash != null
-                        && engine.hashing().matches(hash, request.getPassword())
+                        && passwordHasher.matches(hash, request.getPassword())
                         && auth.isRoot(new AuthInfo(request.getUser(), auth.revision())) == null) {
                     accept.run();
                 } else {
@@ -111,7 +125,7 @@ final class JoinRequests {
     }
 
     private synchronized boolean put(JoinRequest request, List<String> urls) {
-        long now = engine.time().nanos();
+        long now = time.nanos();
         var earlier = pending.get(request.getID());
         if (earlier == null && pending.size() >= MAX_CANDIDATES) {
             return false;
@@ -132,11 +146,11 @@ final class JoinRequests {
 
     /// Returns the candidates that still wait, unconfirmed, in the order of their first requests.
     synchronized List<Candidate> candidates() {
-        long now = engine.time().nanos();
-        long election = engine.config().electionNanos();
+        long now = time.nanos();
+        long election = state.config().electionNanos();
         pending.entrySet()
                 .removeIf(entry -> now - entry.getValue().lastNanos() > EXPIRY_ELECTIONS * election
-                        || engine.membership().member(entry.getKey()) != null);
+                        || state.membership().member(entry.getKey()) != null);
         var candidates = new ArrayList<Candidate>();
         pending.forEach((id, request) -> candidates.add(new Candidate(
                 id,

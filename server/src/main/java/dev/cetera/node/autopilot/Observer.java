@@ -7,60 +7,85 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.version.Feature;
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Reports this member's state to its peers, and collects theirs. It also works without `--autopilot`, for the cluster
 /// status. Thread-safe: stateless.
 public final class Observer {
-    private final Engine engine;
+    private final MemberState state;
+    private final BooleanSupplier isPublished;
+    private final BooleanSupplier isBehind;
+    private final PeerClient peerClient;
+    private final RaftTransport transport;
     private final Supplier<String> activity;
     private final Supplier<ClusterHistory> history;
 
     /// Creates the observer of a member without `--autopilot`.
-    public Observer(Engine engine) {
-        this(engine, () -> "", () -> new ClusterHistory(0, List.of(), ClusterHistory.explicitToken(engine.config())));
+    public static Observer of(Engine engine) {
+        var config = engine.state().config();
+        return of(engine, () -> "", () -> new ClusterHistory(0, List.of(), ClusterHistory.explicitToken(config)));
     }
 
     /// Creates an observer.
     ///
     /// @param activity supplies [MemberReport#getActivity]
-    Observer(Engine engine, Supplier<String> activity, Supplier<ClusterHistory> history) {
-        this.engine = engine;
+    static Observer of(Engine engine, Supplier<String> activity, Supplier<ClusterHistory> history) {
+        return new Observer(
+                engine.state(), engine.tasks()::isPublished, engine::isBehind, engine.environment(), activity, history);
+    }
+
+    private Observer(
+            MemberState state,
+            BooleanSupplier isPublished,
+            BooleanSupplier isBehind,
+            NodeEnvironment environment,
+            Supplier<String> activity,
+            Supplier<ClusterHistory> history) {
+        this.state = state;
+        this.isPublished = isPublished;
+        this.isBehind = isBehind;
+        this.peerClient = environment.peers();
+        this.transport = environment.link();
         this.history = history;
         this.activity = () -> {
-            var catchUp = engine.catchUp().current();
+            var catchUp = environment.catchUp().current();
             return catchUp == null ? activity.get() : catchUp.description();
         };
     }
 
     public MemberReport report() {
-        var config = engine.config();
-        var memory = engine.machine().memory();
+        var config = state.config();
+        var memory = state.machine().memory();
         var known = history.get();
         var report = MemberReport.newBuilder();
-        var clusterCa = engine.peers().clusterCa();
+        var clusterCa = peerClient.clusterCa();
         if (clusterCa.isPresent()) {
             report.setClusterCa(clusterCa.get());
         }
         return report.setState(MemberReport.State.RUNNING)
-                .setID(engine.memberId())
+                .setID(state.memberId())
                 .setName(config.name())
                 .setAutopilot(config.settings().get(MemberSetting.AUTOPILOT))
-                .setLeader(engine.status().leader())
-                .setAppliedIndex(engine.appliedIndex())
-                .setDiverged(engine.divergence() != null)
-                .setBackendBytes(engine.machine().backend().size())
+                .setLeader(state.status().leader())
+                .setAppliedIndex(state.appliedIndex())
+                .setDiverged(state.divergence() != null)
+                .setBackendBytes(state.machine().backend().size())
                 .setQuotaBytes(config.effectiveQuotaBytes())
                 .setOutOfMemory(memory.usedBytes() > memory.limitBytes())
                 .setActivity(activity.get())
-                .setStarting(!engine.isPublished())
-                .setStalled(engine.isBehind())
-                .setClusterID(engine.clusterId())
+                .setStarting(!isPublished.getAsBoolean())
+                .setStalled(isBehind.getAsBoolean())
+                .setClusterID(state.clusterId())
                 .addAllHistory(known.members())
                 .addAllTokenHashes(known.tokenHashes())
                 .build();
@@ -73,8 +98,8 @@ public final class Observer {
 
     /// Queries the connected members and the candidates. The future never fails.
     CompletableFuture<Observation> observe(List<Candidate> candidates) {
-        long commit = engine.status().commit();
-        var membership = engine.membership();
+        long commit = state.status().commit();
+        var membership = state.membership();
         var members = membership.members().stream()
                 .map(member -> observe(member, commit))
                 .toList();
@@ -83,13 +108,13 @@ public final class Observer {
                 .thenCombine(
                         CompletableFutures.all(confirmed),
                         (observed, waiting) -> new Observation(
-                                engine.memberId(),
-                                engine.status().leader(),
+                                state.memberId(),
+                                state.status().leader(),
                                 withNames(observed),
                                 membership.removed(),
                                 learnerLimit(),
                                 waiting,
-                                engine.machine().alarms().list()));
+                                state.machine().alarms().list()));
     }
 
     /// Restores the names under which members were added, from the history of any member. Snapshots contain only the
@@ -108,10 +133,10 @@ public final class Observer {
 
     private CompletableFuture<ObservedMember> observe(Member member, long commit) {
         CompletableFuture<MemberReport> response;
-        if (member.id() == engine.memberId()) {
+        if (member.id() == state.memberId()) {
             response = CompletableFuture.completedFuture(report());
-        } else if (engine.link().activeSince(member.id()).isPresent()) {
-            response = engine.peers().report(member);
+        } else if (transport.activeSince(member.id()).isPresent()) {
+            response = peerClient.report(member);
         } else {
             return CompletableFuture.completedFuture(new ObservedMember(member, null, -1));
         }
@@ -119,7 +144,7 @@ public final class Observer {
             if (failed != null || report.getState() != MemberReport.State.RUNNING || report.getID() != member.id()) {
                 return new ObservedMember(member, null, -1);
             }
-            if (lacksLeader(report) && engine.status().leader() != 0) {
+            if (lacksLeader(report) && state.status().leader() != 0) {
                 return new ObservedMember(member, report, -1, true);
             }
             boolean known = report.getAppliedIndex() > 0 || !report.getName().isEmpty();
@@ -133,7 +158,7 @@ public final class Observer {
     }
 
     private CompletableFuture<Candidate> confirm(Candidate candidate) {
-        return engine.peers()
+        return peerClient
                 .report(candidate.peerUrls().getFirst())
                 .handle((report, failed) -> failed == null && report.getID() == candidate.id()
                         ? candidate.withResponse(namesThisCluster(report))
@@ -147,12 +172,12 @@ public final class Observer {
     }
 
     private long learnerLimit() {
-        var version = engine.usableVersion();
+        var version = state.usableVersion();
         if (!Feature.LEARNERS.in(version)) {
             return 0;
         }
         return Feature.CONFIGURABLE_LEARNER_LIMIT.in(version)
-                ? Math.max(0, engine.config().settings().get(MemberSetting.MAX_LEARNERS))
+                ? Math.max(0, state.config().settings().get(MemberSetting.MAX_LEARNERS))
                 : 1;
     }
 }

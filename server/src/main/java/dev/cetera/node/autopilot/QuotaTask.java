@@ -6,14 +6,18 @@ import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.CompletableFutures;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.raft.Role;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /// Carries out the steps of [QuotaPlanner] for this member's backend, one at a time.
 ///
@@ -29,7 +33,11 @@ final class QuotaTask {
 
     private static final Log LOG = Log.of("autopilot");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Proposer proposer;
+    private final BooleanSupplier isCompacting;
+    private final TimeSource time;
+    private final Metrics metrics;
     private final BlockingExecutor maintenance;
 
     private long compacted = -1;
@@ -40,10 +48,20 @@ final class QuotaTask {
     private volatile long notBeforeNanos;
     private volatile String activity = "";
 
-    QuotaTask(Engine engine, BlockingExecutor maintenance) {
-        this.engine = engine;
+    QuotaTask(
+            MemberState state,
+            Proposer proposer,
+            BooleanSupplier isCompacting,
+            TimeSource time,
+            Metrics metrics,
+            BlockingExecutor maintenance) {
+        this.state = state;
+        this.proposer = proposer;
+        this.isCompacting = isCompacting;
+        this.time = time;
+        this.metrics = metrics;
         this.maintenance = maintenance;
-        this.notBeforeNanos = engine.time().nanos();
+        this.notBeforeNanos = time.nanos();
     }
 
     /// See [dev.cetera.api.ceterapb.MemberReport#getActivity].
@@ -53,9 +71,9 @@ final class QuotaTask {
 
     void tick() {
         if (running
-                || engine.isCompacting()
-                || engine.machine().backend().isDefragmenting()
-                || engine.time().nanos() - notBeforeNanos < 0
+                || isCompacting.getAsBoolean()
+                || state.machine().backend().isDefragmenting()
+                || time.nanos() - notBeforeNanos < 0
                 || !isCurrent()) {
             return;
         }
@@ -75,13 +93,13 @@ final class QuotaTask {
 
     /// The backend of a member that has diverged or is still joining says nothing about the cluster's history.
     private boolean isCurrent() {
-        var self = engine.membership().member(engine.memberId());
-        return self != null && !self.clientUrls().isEmpty() && engine.divergence() == null;
+        var self = state.membership().member(state.memberId());
+        return self != null && !self.clientUrls().isEmpty() && state.divergence() == null;
     }
 
     private QuotaPlanner.Usage usage() {
-        var backend = engine.machine().backend();
-        var view = engine.machine().store().view();
+        var backend = state.machine().backend();
+        var view = state.machine().store().view();
         long inUse = backend.sizeInUse();
         if (view.compactRevision() == compacted) {
             lowestBytesInUse = Math.min(lowestBytesInUse, inUse);
@@ -91,15 +109,15 @@ final class QuotaTask {
             defragmented = false;
         }
         return new QuotaPlanner.Usage(
-                engine.config().effectiveQuotaBytes(),
+                state.config().effectiveQuotaBytes(),
                 backend.size(),
                 inUse,
                 lowestBytesInUse,
                 view.revision(),
                 Math.max(0, compacted),
                 defragmented,
-                engine.machine().alarms().raised(AlarmType.NOSPACE),
-                engine.status().role() == Role.LEADER);
+                state.machine().alarms().raised(AlarmType.NOSPACE),
+                state.status().role() == Role.LEADER);
     }
 
     private void compact(long revision, QuotaPlanner.Usage usage) {
@@ -111,7 +129,7 @@ final class QuotaTask {
                 .setCompaction(
                         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
         finish(
-                CompletableFutures.<Outcome<?>>of(callback -> engine.proposer().propose(request, callback))
+                CompletableFutures.<Outcome<?>>of(callback -> proposer.propose(request, callback))
                         .thenAccept(outcome -> {
                             if (outcome instanceof Outcome.Refused<?>(var why) && why != Refusal.COMPACTED) {
                                 throw new IllegalStateException(why.text());
@@ -126,11 +144,11 @@ final class QuotaTask {
                 "defragmenting the backend, because its file has " + usage.fileBytes() + " bytes of the quota of "
                         + usage.quotaBytes() + ", and " + usage.bytesInUse() + " are in use");
         var done = CompletableFutures.<Boolean>of(callback -> maintenance.later(callback, () -> {
-            var backend = engine.machine().backend();
-            long began = engine.time().nanos();
+            var backend = state.machine().backend();
+            long began = time.nanos();
             try {
                 backend.defragment();
-                engine.metrics().disk.backendDefrag.observeNanos(engine.time().nanos() - began);
+                metrics.disk.backendDefrag.observeNanos(time.nanos() - began);
                 defragmented = true;
                 callback.done(true);
             } catch (ClosedChannelException _) {
@@ -148,7 +166,7 @@ final class QuotaTask {
     private void begin(AutopilotAction action, String description) {
         running = true;
         activity = description;
-        action.record(engine.metrics(), description);
+        action.record(metrics, description);
     }
 
     private void finish(CompletableFuture<?> step, long retryNanos) {
@@ -156,7 +174,7 @@ final class QuotaTask {
             if (failed != null) {
                 LOG.warning("autopilot failed at " + activity + ": "
                         + CompletableFutures.cause(failed).getMessage());
-                notBeforeNanos = engine.time().nanos() + retryNanos;
+                notBeforeNanos = time.nanos() + retryNanos;
             }
             running = false;
         });

@@ -59,6 +59,10 @@ final class Loops {
         bolt.offer(task);
     }
 
+    void continueCompaction() {
+        bolt(new Committer.Task.Continue());
+    }
+
     void walRead(WalReader.Task task) {
         walRead.offer(task);
     }

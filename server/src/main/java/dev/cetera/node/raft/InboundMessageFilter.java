@@ -39,6 +39,7 @@ public final class InboundMessageFilter {
     private final Supplier<Membership> members;
     private final long mostOtherBytes;
     private final long mostUnwritten;
+    private final UnappliedBytes unapplied;
     private final LongSupplier mostUnapplied;
     private final Predicate<Message.Append> backendIsBehind;
     private final AtomicInteger proposals = new AtomicInteger();
@@ -48,12 +49,6 @@ public final class InboundMessageFilter {
 
     /// The size of the entries that are queued for the WAL but not yet durable.
     private final AtomicLong unwritten = new AtomicLong();
-
-    /// The size of the committed entries that are queued for the applier but not yet applied.
-    private final AtomicLong unapplied = new AtomicLong();
-
-    /// The size of the committed entries that stay in the log until the applier has capacity for them.
-    private volatile long backlog;
 
     private final AtomicLong refused = new AtomicLong();
     private final Deduplicator loggedReasons = new Deduplicator(MAX_LOGGED_REASONS);
@@ -69,12 +64,14 @@ public final class InboundMessageFilter {
             Supplier<Membership> members,
             long mostOtherBytes,
             long mostUnwritten,
+            UnappliedBytes unapplied,
             LongSupplier mostUnapplied,
             Predicate<Message.Append> backendIsBehind) {
         this.memberId = memberId;
         this.members = members;
         this.mostOtherBytes = mostOtherBytes;
         this.mostUnwritten = mostUnwritten;
+        this.unapplied = unapplied;
         this.mostUnapplied = mostUnapplied;
         this.backendIsBehind = backendIsBehind;
     }
@@ -91,10 +88,10 @@ public final class InboundMessageFilter {
         if (hasEntries && unwritten.get() > mostUnwritten) {
             return false;
         }
-        if (hasEntries && unappliedBytes() > mostUnapplied.getAsLong() && !beginsTerm(message)) {
+        if (hasEntries && unapplied.total() > mostUnapplied.getAsLong() && !beginsTerm(message)) {
             return false;
         }
-        if (hasEntries && hasBacklog() && isStepAsideProbe(message)) {
+        if (hasEntries && unapplied.hasBacklog() && isStepAsideProbe(message)) {
             return false;
         }
         if (hasEntries && !beginsTerm(message) && backendIsBehind.test((Message.Append) message)) {
@@ -156,26 +153,21 @@ public final class InboundMessageFilter {
 
     /// Records that committed entries were queued for the applier.
     void applying(List<Entry> entries) {
-        unapplied.addAndGet(bytes(entries));
+        unapplied.queued.addAndGet(bytes(entries));
     }
 
     /// Records that entries were applied.
     void applied(List<Entry> entries) {
-        unapplied.addAndGet(-bytes(entries));
+        unapplied.queued.addAndGet(-bytes(entries));
     }
 
     /// Returns the size of the entries that are queued for the applier.
     long applyingBytes() {
-        return unapplied.get();
+        return unapplied.queued.get();
     }
 
     void setBacklog(long bytes) {
-        backlog = bytes;
-    }
-
-    /// Returns whether committed entries wait in the log, because the applier is far behind.
-    public boolean hasBacklog() {
-        return backlog > 0;
+        unapplied.backlog = bytes;
     }
 
     /// Counts an invalid message and logs the first of each kind.
@@ -205,11 +197,6 @@ public final class InboundMessageFilter {
     /// Returns the size of the entries that are not yet durable.
     public long unwrittenBytes() {
         return unwritten.get();
-    }
-
-    /// Returns the size of the committed entries that are not yet applied, in memory or in the WAL.
-    public long unappliedBytes() {
-        return unapplied.get() + backlog;
     }
 
     private @Nullable String rejectionReason(Message message) {

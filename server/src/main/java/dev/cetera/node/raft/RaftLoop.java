@@ -10,7 +10,6 @@ import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
-import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.Fetch;
 import dev.cetera.raft.LogOutline;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Feeds events to the raft state machine and carries out its output. It never touches the disk, so ticks continue
 /// while a sync is stalled.
 ///
-/// Confined to the "raft" loop, except the methods that return the state as of the last batch, and [#leadsAlone].
+/// Confined to the "raft" loop. Other threads read its [RaftState].
 public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// An event for the raft state machine.
     public sealed interface Input {
@@ -140,6 +139,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     }
 
     private final Raft raft;
+    private final RaftState state;
     private final Effects effects;
     private final InboundMessageFilter inboundFilter;
     private final BooleanSupplier backendIsBehind;
@@ -171,19 +171,13 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// Batches sent to the applier and not yet known to be applied, oldest first.
     private final ArrayDeque<List<Entry>> unapplied = new ArrayDeque<>();
 
-    private volatile Status status;
-    private volatile ConfState confState;
-    private volatile boolean leadsAlone;
-    private volatile long firstIndex;
-    private volatile long firstIndexInMemory;
-    private volatile long uncommittedBytes;
-
     /// The commit index when this leader became the only member; former members may have applied and acknowledged
     /// entries up to it. `Long.MAX_VALUE` while this member is not such a leader.
     private long soleMemberCommitIndex = Long.MAX_VALUE;
 
     public RaftLoop(
             Raft raft,
+            RaftState state,
             Effects effects,
             InboundMessageFilter inboundFilter,
             BooleanSupplier backendIsBehind,
@@ -194,6 +188,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             MemberConfig config,
             Metrics metrics) {
         this.raft = raft;
+        this.state = state;
         this.effects = effects;
         this.inboundFilter = inboundFilter;
         this.backendIsBehind = backendIsBehind;
@@ -205,47 +200,13 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.electionTicks = config.electionTicks();
         this.requestNanos = config.requestTimeoutNanos();
         this.heartbeatMonitor = new HeartbeatMonitor(config.tickMillis(), metrics);
-        this.status = raft.status();
-        this.confState = raft.confState();
-        this.soleVoterCommit = new SoleVoterCommit(status.lastIndex());
+        this.soleVoterCommit = new SoleVoterCommit(state.status.lastIndex());
     }
 
     /// Logs raft's initial state with etcd's messages.
     public void describe(RecoveredState recovered) {
         var now = raft.status();
         RaftLogger.initialState(now, recovered, raft.termAt(now.lastIndex()));
-    }
-
-    /// Returns raft's status as of the end of the last batch.
-    public Status status() {
-        return status;
-    }
-
-    /// Returns the first index of the log, in memory or in the WAL, as of the end of the last batch.
-    public long firstIndex() {
-        return firstIndex;
-    }
-
-    /// Returns the first index in memory as of the end of the last batch.
-    public long firstIndexInMemory() {
-        return firstIndexInMemory;
-    }
-
-    /// Returns the size of the uncommitted data that this member appended as leader, as of the end of the last batch.
-    public long uncommittedBytes() {
-        return uncommittedBytes;
-    }
-
-    /// Returns the configuration as of the end of the last batch.
-    public ConfState confState() {
-        return confState;
-    }
-
-    /// Returns whether every acknowledged write is readable locally without a ReadIndex round. That holds if this
-    /// leader is the only member and has applied an entry of its term and everything committed while there were
-    /// others. It becomes false before any message is sent to a newly added member.
-    public boolean leadsAlone() {
-        return leadsAlone;
     }
 
     @Override
@@ -378,7 +339,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     }
 
     private void stepMessage(Message message) {
-        if (message instanceof Message.TimeoutNow timeoutNow && timeoutNow.term() == status.term()) {
+        if (message instanceof Message.TimeoutNow timeoutNow && timeoutNow.term() == state.status.term()) {
             RaftLogger.receivedTimeoutNow(raft.status(), timeoutNow.from());
         }
         var stepError = raft.step(message);
@@ -545,19 +506,19 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     }
 
     private void publish() {
-        var before = status;
+        var before = state.status;
         var now = raft.status();
         // Learners count as members here, because they also respond to clients.
         boolean soleMember = now.role() == Role.LEADER
                 && isSoleVoter()
                 && raft.confState().learners().isEmpty();
         soleMemberCommitIndex = soleMember ? Math.min(soleMemberCommitIndex, now.commit()) : Long.MAX_VALUE;
-        leadsAlone = now.applied() >= soleMemberCommitIndex && raft.termAt(now.applied()) == now.term();
-        confState = raft.confState();
-        firstIndex = raft.firstIndex();
-        firstIndexInMemory = raft.firstIndexInMemory();
-        uncommittedBytes = raft.uncommittedBytes();
-        status = now;
+        state.leadsAlone = now.applied() >= soleMemberCommitIndex && raft.termAt(now.applied()) == now.term();
+        state.confState = raft.confState();
+        state.firstIndex = raft.firstIndex();
+        state.firstIndexInMemory = raft.firstIndexInMemory();
+        state.uncommittedBytes = raft.uncommittedBytes();
+        state.status = now;
         if (now.role() == before.role() && now.term() == before.term() && now.leader() == before.leader()) {
             return;
         }

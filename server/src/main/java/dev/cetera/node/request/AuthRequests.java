@@ -14,9 +14,10 @@ import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.auth.Authorization;
 import dev.cetera.auth.Bcrypt;
+import dev.cetera.auth.PasswordHasher;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
@@ -44,7 +45,8 @@ final class AuthRequests {
                     .setRangeEnd(ByteString.copyFrom(new byte[1])))
             .build();
 
-    private final Engine engine;
+    private final MemberState state;
+    private final PasswordHasher passwordHasher;
     private final RaftRequests requests;
     private final BlockingExecutor work;
     private final PeerVersions peerVersions;
@@ -52,11 +54,17 @@ final class AuthRequests {
     /// Creates the handler.
     ///
     /// @param work the executor that hashes passwords
-    AuthRequests(Engine engine, RaftRequests requests, BlockingExecutor work) {
-        this.engine = engine;
+    AuthRequests(
+            MemberState state,
+            PasswordHasher passwordHasher,
+            RaftRequests requests,
+            PeerVersions peerVersions,
+            BlockingExecutor work) {
+        this.state = state;
+        this.passwordHasher = passwordHasher;
         this.requests = requests;
         this.work = work;
-        this.peerVersions = new PeerVersions(engine);
+        this.peerVersions = peerVersions;
     }
 
     /// Proposes a user or role request if the caller is authorized.
@@ -79,7 +87,7 @@ final class AuthRequests {
     private <T extends Message> void status(Authorizer authorizer, Class<T> type, Callback<T> callback) {
         var now = authorizer.rights();
         var refusal =
-                Feature.PUBLIC_AUTH_STATUS.in(engine.release()) ? null : authorizer.refuses(now, Authorization::root);
+                Feature.PUBLIC_AUTH_STATUS.in(state.release()) ? null : authorizer.refuses(now, Authorization::root);
         if (refusal != null) {
             callback.refused(refusal);
         } else {
@@ -98,12 +106,12 @@ final class AuthRequests {
         } else if (request.hasAuthUserAdd()) {
             var add = request.getAuthUserAdd();
             if (add.getOptions().getNoPassword() && has(Feature.USER_OPTIONS)) {
-                var user = added(add, new Form(engine.hashing().unknowable(), "")).toBuilder()
+                var user = added(add, new Form(passwordHasher.unknowable(), "")).toBuilder()
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
                 requests.propose(authorizer, request.setAuthUserAdd(user), type, callback);
                 return;
             }
-            var password = add.getOptions().getNoPassword() ? engine.hashing().unknowable() : add.getPassword();
+            var password = add.getOptions().getNoPassword() ? passwordHasher.unknowable() : add.getPassword();
             hashed(
                     password,
                     callback,
@@ -116,8 +124,8 @@ final class AuthRequests {
                 // Before the version is decided, a member may still hash the empty password, which would open the
                 // account.
                 boolean empty = hash.isEmpty()
-                        && VersionPolicy.isDecided(engine.membership().version());
-                var form = new Form(empty ? "" : engine.hashing().unknowable(), hash);
+                        && VersionPolicy.isDecided(state.membership().version());
+                var form = new Form(empty ? "" : passwordHasher.unknowable(), hash);
                 requests.propose(authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback);
                 return;
             }
@@ -127,7 +135,7 @@ final class AuthRequests {
                     form -> requests.propose(
                             authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback));
         } else if (request.getAuthRoleGet().getRole().equals(AuthInfo.ROOT)
-                && Feature.ROOT_ROLE_PERMISSION.in(engine.release())) {
+                && Feature.ROOT_ROLE_PERMISSION.in(state.release())) {
             requests.propose(
                     authorizer, request, type, Callback.onTheWayTo(callback, _ -> callback.done(type.cast(ROOT_ROLE))));
         } else if (request.hasAuthRoleGrantPermission()
@@ -151,7 +159,7 @@ final class AuthRequests {
     }
 
     private boolean has(Feature feature) {
-        return feature.in(Releases.applying(engine.usableVersion()));
+        return feature.in(Releases.applying(state.usableVersion()));
     }
 
     /// Returns the error for a request that would crash every etcd 3.3 member at apply time, or null for any other.
@@ -216,9 +224,9 @@ final class AuthRequests {
                 return;
             }
             work.later(callback, () -> {
-                var hash = engine.hashing().hash(password).toString(StandardCharsets.UTF_8);
+                var hash = passwordHasher.hash(password).toString(StandardCharsets.UTF_8);
                 var encoded = Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.UTF_8));
-                then.accept(new Form(engine.hashing().unknowable(), encoded));
+                then.accept(new Form(passwordHasher.unknowable(), encoded));
             });
         });
     }

@@ -13,7 +13,11 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Consensus;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.task.BackgroundTasks;
 import dev.cetera.token.SimpleTokenProvider;
 import dev.cetera.token.TokenProvider;
 import dev.cetera.version.Feature;
@@ -32,7 +36,10 @@ final class Authenticator {
     private static final Log LOG = Log.of("auth");
     private static final Log SERVER_LOG = Log.of("etcdserver");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Consensus consensus;
+    private final Proposer proposer;
+    private final BackgroundTasks tasks;
     private final Supplier<AuthSnapshot> authState;
     private final TokenProvider tokenProvider;
     private final PasswordHasher passwordHasher;
@@ -41,11 +48,20 @@ final class Authenticator {
     /// Creates the authenticator.
     ///
     /// @param work the executor that checks passwords
-    Authenticator(Engine engine, BlockingExecutor work) {
-        this.engine = engine;
-        this.authState = engine.machine().accounts()::now;
-        this.tokenProvider = engine.tokens();
-        this.passwordHasher = engine.hashing();
+    Authenticator(
+            MemberState state,
+            Consensus consensus,
+            Proposer proposer,
+            BackgroundTasks tasks,
+            NodeEnvironment environment,
+            BlockingExecutor work) {
+        this.state = state;
+        this.consensus = consensus;
+        this.proposer = proposer;
+        this.tasks = tasks;
+        this.authState = state.machine().accounts()::now;
+        this.tokenProvider = environment.tokens();
+        this.passwordHasher = environment.hashing();
         this.work = work;
     }
 
@@ -55,17 +71,17 @@ final class Authenticator {
         long index = tokenProvider.knownFrom(token);
         if (index < 0) {
             handleInvalidToken(callback);
-        } else if (index <= engine.appliedIndex()) {
+        } else if (index <= state.appliedIndex()) {
             readAtIndex(token, index, callback);
         } else {
-            engine.whenApplied(index, orInvalid(callback, () -> readAtIndex(token, index, callback)));
+            tasks.whenApplied(index, orInvalid(callback, () -> readAtIndex(token, index, callback)));
         }
     }
 
     /// A token's entry was committed before its client got it, so a linearizable read waits for that entry.
     private void readAtIndex(String token, long index, Callback<Caller> callback) {
-        if (index == engine.appliedIndex() && tokenProvider.mayNeedNextEntry(token)) {
-            engine.linearize(orInvalid(callback, () -> read(token, callback)));
+        if (index == state.appliedIndex() && tokenProvider.mayNeedNextEntry(token)) {
+            consensus.linearize(orInvalid(callback, () -> read(token, callback)));
         } else {
             read(token, callback);
         }
@@ -99,7 +115,7 @@ final class Authenticator {
 
     /// Clients keep sending their tokens after authentication has been disabled, which invalidates them.
     private void handleInvalidToken(Callback<Caller> callback) {
-        if (!authState.get().enabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(engine.release())) {
+        if (!authState.get().enabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(state.release())) {
             callback.done(new Caller.Anonymous());
         } else {
             callback.refused(Refusal.INVALID_TOKEN);
@@ -107,9 +123,9 @@ final class Authenticator {
     }
 
     void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
-        var _ = engine.peerReleases()
+        var _ = state.peerReleases()
                 .refresh()
-                .thenRun(() -> engine.linearize(Callback.onTheWayTo(callback, _ -> attempt(request, 1, callback))));
+                .thenRun(() -> consensus.linearize(Callback.onTheWayTo(callback, _ -> attempt(request, 1, callback))));
     }
 
     private void attempt(AuthenticateRequest request, int tries, Callback<AuthenticateResponse> callback) {
@@ -120,7 +136,7 @@ final class Authenticator {
         }
         if (authSnapshot.hasNoPassword(request.getName())) {
             callback.refused(
-                    Feature.USER_OPTIONS.in(engine.usableVersion()) ? Refusal.NO_PASSWORD_USER : Refusal.AUTH_FAILED);
+                    Feature.USER_OPTIONS.in(state.usableVersion()) ? Refusal.NO_PASSWORD_USER : Refusal.AUTH_FAILED);
             return;
         }
         work.later(callback, () -> {
@@ -154,26 +170,25 @@ final class Authenticator {
         var logged = InternalAuthenticateRequest.newBuilder()
                 .setName(request.getName())
                 .setSimpleToken(newToken.logged());
-        engine.proposer()
-                .propose(
-                        InternalRaftRequest.newBuilder().setAuthenticate(logged),
-                        AuthInfo.NOBODY,
-                        Callback.onTheWayTo(callback, outcome -> {
-                            switch (outcome) {
-                                case Outcome.Done<?>(var response) -> {
-                                    var token = newToken.signed().isEmpty()
-                                            ? toPeerFormat(((AuthenticateResponse) response).getToken())
-                                            : newToken.signed();
-                                    respond(request, authSnapshot, token, tries, callback);
-                                }
-                                case Outcome.Refused<?>(var why) -> callback.refused(why);
-                            }
-                        }));
+        proposer.propose(
+                InternalRaftRequest.newBuilder().setAuthenticate(logged),
+                AuthInfo.NOBODY,
+                Callback.onTheWayTo(callback, outcome -> {
+                    switch (outcome) {
+                        case Outcome.Done<?>(var response) -> {
+                            var token = newToken.signed().isEmpty()
+                                    ? toPeerFormat(((AuthenticateResponse) response).getToken())
+                                    : newToken.signed();
+                            respond(request, authSnapshot, token, tries, callback);
+                        }
+                        case Outcome.Refused<?>(var why) -> callback.refused(why);
+                    }
+                }));
     }
 
     /// Adapts a simple token to the etcd peers, because each etcd release accepts only its own format.
     private String toPeerFormat(String token) {
-        return !token.isEmpty() && engine.peerReleases().anyEtcdHas(Feature.TOKEN_NAMES_PREVIOUS_INDEX)
+        return !token.isEmpty() && state.peerReleases().anyEtcdHas(Feature.TOKEN_NAMES_PREVIOUS_INDEX)
                 ? SimpleTokenProvider.withIndexOffset(token, -1)
                 : token;
     }

@@ -7,7 +7,8 @@ import dev.cetera.auth.Authorization;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.raft.Proposer;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
@@ -17,19 +18,21 @@ import org.jspecify.annotations.Nullable;
 /// downgrade when all members have restarted at the target. After a cancellation, the members restore the version in
 /// the background. Thread-safe: stateless.
 final class DowngradeRequests {
-    private final Engine engine;
+    private final MemberState state;
+    private final Proposer proposer;
     private final RaftRequests requests;
 
-    DowngradeRequests(Engine engine, RaftRequests requests) {
-        this.engine = engine;
+    DowngradeRequests(MemberState state, Proposer proposer, RaftRequests requests) {
+        this.state = state;
+        this.proposer = proposer;
         this.requests = requests;
     }
 
     void downgrade(Authorizer authorizer, DowngradeRequest request, Callback<DowngradeResponse> callback) {
         requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
             switch (request.getAction()) {
-                case VALIDATE, ENABLE -> enable(request, engine.membership(), callback);
-                case CANCEL -> cancel(engine.membership(), callback);
+                case VALIDATE, ENABLE -> enable(request, state.membership(), callback);
+                case CANCEL -> cancel(state.membership(), callback);
                 case UNRECOGNIZED -> callback.refused(Refusal.NOT_CAPABLE);
             }
         });
@@ -56,7 +59,7 @@ final class DowngradeRequests {
     private void cancel(Membership now, Callback<DowngradeResponse> callback) {
         if (now.downgradeTarget() != null) {
             propose(null, now, callback);
-        } else if (Feature.DOWNGRADE.in(engine.reportedRelease())) {
+        } else if (Feature.DOWNGRADE.in(state.reportedRelease())) {
             callback.done(response(now));
         } else {
             callback.refused(Refusal.NO_INFLIGHT_DOWNGRADE);
@@ -64,9 +67,8 @@ final class DowngradeRequests {
     }
 
     private void propose(@Nullable Version target, Membership now, Callback<DowngradeResponse> callback) {
-        engine.proposer()
-                .proposeInternal(
-                        Members.setDowngrade(target), Callback.onTheWayTo(callback, _ -> callback.done(response(now))));
+        proposer.proposeInternal(
+                Members.setDowngrade(target), Callback.onTheWayTo(callback, _ -> callback.done(response(now))));
     }
 
     /// Parses a target version in the form `3.5` or `3.5.x`.
@@ -80,7 +82,7 @@ final class DowngradeRequests {
         var version = now.version();
         var text = version == null
                 ? ""
-                : Feature.DOWNGRADE.in(engine.reportedRelease()) ? version.shortText() : version.text();
+                : Feature.DOWNGRADE.in(state.reportedRelease()) ? version.shortText() : version.text();
         return DowngradeResponse.newBuilder().setVersion(text).build();
     }
 }

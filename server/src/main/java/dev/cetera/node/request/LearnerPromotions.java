@@ -4,13 +4,18 @@ import dev.cetera.api.Refusal;
 import dev.cetera.auth.Authorization;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering.Caution;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.lease.LeaderForwarder;
 import dev.cetera.node.raft.Capabilities;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Role;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,11 +26,28 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless; no method blocks.
 final class LearnerPromotions {
-    private final Engine engine;
+    private final MemberState state;
+    private final Proposer proposer;
+    private final LeaderForwarder leaderForwarder;
+    private final TimeSource time;
+    private final PeerClient peerClient;
+    private final RaftTransport transport;
+    private final Metrics metrics;
     private final RaftRequests requests;
 
-    LearnerPromotions(Engine engine, RaftRequests requests) {
-        this.engine = engine;
+    LearnerPromotions(
+            MemberState state,
+            Proposer proposer,
+            LeaderForwarder leaderForwarder,
+            NodeEnvironment environment,
+            RaftRequests requests) {
+        this.state = state;
+        this.proposer = proposer;
+        this.leaderForwarder = leaderForwarder;
+        this.time = environment.time();
+        this.peerClient = environment.peers();
+        this.transport = environment.link();
+        this.metrics = environment.metrics();
         this.requests = requests;
     }
 
@@ -35,12 +57,7 @@ final class LearnerPromotions {
     /// @param callback receives the members after the promotion
     void promote(Authorizer authorizer, long learner, @Nullable String token, Callback<List<Member>> callback) {
         if (isSupported(callback)) {
-            route(
-                    authorizer,
-                    learner,
-                    token,
-                    engine.time().nanos() + engine.config().requestTimeoutNanos(),
-                    callback);
+            route(authorizer, learner, token, time.nanos() + state.config().requestTimeoutNanos(), callback);
         }
     }
 
@@ -71,15 +88,14 @@ final class LearnerPromotions {
                 case Outcome.Refused<List<Member>>(var why) -> callback.refused(why);
             }
         });
-        engine.leaderForwarder()
-                .ask(new LeaderForwarder.Request<>(
-                        leader -> forward(leader, learner, token), here, forwarded, deadlineNanos));
+        leaderForwarder.ask(new LeaderForwarder.Request<>(
+                leader -> forward(leader, learner, token), here, forwarded, deadlineNanos));
     }
 
     /// Forwards a promotion. Completes normally with the leader's decision, and exceptionally if the request should
     /// be retried.
     private CompletableFuture<Outcome<List<Member>>> forward(Member leader, long learner, @Nullable String token) {
-        return engine.peers().promote(leader, learner, token).handle((members, failure) -> {
+        return peerClient.promote(leader, learner, token).handle((members, failure) -> {
             if (failure == null) {
                 return new Outcome.Done<>(members);
             }
@@ -98,7 +114,7 @@ final class LearnerPromotions {
         if (!isSupported(callback)) {
             return;
         }
-        if (engine.status().role() != Role.LEADER) {
+        if (state.status().role() != Role.LEADER) {
             callback.refused(Refusal.NOT_LEADER);
             return;
         }
@@ -106,7 +122,7 @@ final class LearnerPromotions {
         requests.authorizeLinearizable(authorizer, Authorization::root, counted, _ -> {
             var why = check(learner);
             if (why == null) {
-                engine.proposer().promote(learner, MemberRequests.applied(counted, now -> counted.done(now.members())));
+                proposer.promote(learner, MemberRequests.applied(counted, now -> counted.done(now.members())));
             } else {
                 counted.refused(why);
             }
@@ -114,7 +130,7 @@ final class LearnerPromotions {
     }
 
     private boolean isSupported(Callback<?> callback) {
-        var why = new Capabilities(engine.usableVersion()).refusesLearners();
+        var why = new Capabilities(state.usableVersion()).refusesLearners();
         if (why != null) {
             callback.refused(why);
         }
@@ -122,17 +138,12 @@ final class LearnerPromotions {
     }
 
     private @Nullable Refusal check(long learner) {
-        var now = engine.membership();
+        var now = state.membership();
         if (!now.isLearner(learner)) {
             return now.member(learner) == null ? Refusal.MEMBER_NOT_FOUND : Refusal.MEMBER_NOT_LEARNER;
         }
-        return engine.config().clustering().caution() == Caution.STRICT
-                ? new StrictReconfigCheck(
-                                now,
-                                engine.memberId(),
-                                engine.link()::activeSince,
-                                engine.time().nanos())
-                        .promote(learner)
+        return state.config().clustering().caution() == Caution.STRICT
+                ? new StrictReconfigCheck(now, state.memberId(), transport::activeSince, time.nanos()).promote(learner)
                 : null;
     }
 
@@ -140,14 +151,14 @@ final class LearnerPromotions {
         return new Callback<>() {
             @Override
             public void done(T value) {
-                engine.metrics().learners.promotions.increment();
+                metrics.learners.promotions.increment();
                 callback.done(value);
             }
 
             @Override
             public void refused(Refusal why) {
                 if (why != Refusal.NOT_LEADER) {
-                    engine.metrics().learners.promotionFailed(why.text());
+                    metrics.learners.promotionFailed(why.text());
                 }
                 callback.refused(why);
             }

@@ -15,15 +15,18 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.apply.ResponseOutline;
+import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.Authorization;
 import dev.cetera.mvcc.Attachments;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.SortMemory;
 import dev.cetera.node.StreamedResponse;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.lease.LeaseRouter;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.stream.StreamSupport;
 
 /// Handles lease requests. Thread-safe: stateless.
@@ -34,22 +37,35 @@ final class LeaseRequests {
     /// A key is in the list, in the message and in its encoding.
     private static final int LISTED_KEY_COPIES = 3;
 
-    private final Engine engine;
+    private final StateMachine machine;
+    private final LeaseRouter leaseRouter;
+    private final SortMemory sortMemory;
+    private final LongSupplier leaseIds;
     private final RaftRequests requests;
     private final BlockingExecutor work;
     private final PeerVersions peerVersions;
 
-    LeaseRequests(Engine engine, RaftRequests requests, BlockingExecutor work) {
-        this.engine = engine;
+    LeaseRequests(
+            StateMachine machine,
+            LeaseRouter leaseRouter,
+            SortMemory sortMemory,
+            LongSupplier leaseIds,
+            RaftRequests requests,
+            PeerVersions peerVersions,
+            BlockingExecutor work) {
+        this.machine = machine;
+        this.leaseRouter = leaseRouter;
+        this.sortMemory = sortMemory;
+        this.leaseIds = leaseIds;
         this.requests = requests;
         this.work = work;
-        this.peerVersions = new PeerVersions(engine);
+        this.peerVersions = peerVersions;
     }
 
     void grant(Authorizer authorizer, LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
         var complete = request.getID() != 0
                 ? request
-                : request.toBuilder().setID(engine.newLeaseId()).build();
+                : request.toBuilder().setID(leaseIds.getAsLong()).build();
         var entry = InternalRaftRequest.newBuilder().setLeaseGrant(complete);
         if (complete.getID() > 0 && complete.getID() < Long.MAX_VALUE) {
             requests.propose(authorizer, entry, LeaseGrantResponse.class, callback);
@@ -99,14 +115,12 @@ final class LeaseRequests {
         var response = LeaseKeepAliveResponse.newBuilder()
                 .setID(leaseId)
                 .setHeader(ResponseHeader.newBuilder()
-                        .setRevision(engine.machine().store().view().revision()));
-        engine.leaseRouter()
-                .renew(
-                        leaseId,
-                        Callback.onTheWayTo(
-                                callback,
-                                seconds ->
-                                        callback.done(response.setTTL(seconds).build())));
+                        .setRevision(machine.store().view().revision()));
+        leaseRouter.renew(
+                leaseId,
+                Callback.onTheWayTo(
+                        callback,
+                        seconds -> callback.done(response.setTTL(seconds).build())));
     }
 
     /// Reports a lease's TTL, which only the leader knows. Its keys are replicated, so each member reads its own.
@@ -118,7 +132,7 @@ final class LeaseRequests {
             Runnable addKeys = () -> work.later(callback, () -> addKeys(authorizer, response, callback));
             if (!request.getKeys() || response.getGrantedTTL() == 0) {
                 callback.done(StreamedResponse.complete(response));
-            } else if (engine.machine().leases().isPrimary()) {
+            } else if (machine.leases().isPrimary()) {
                 addKeys.run();
             } else {
                 requests.afterLinearization(callback, addKeys);
@@ -128,8 +142,7 @@ final class LeaseRequests {
                 authorizer,
                 Authorization::somebody,
                 callback,
-                _ -> engine.leaseRouter()
-                        .timeToLive(request.toBuilder().clearKeys().build(), known));
+                _ -> leaseRouter.timeToLive(request.toBuilder().clearKeys().build(), known));
     }
 
     /// Completes a response with the lease's keys, if the caller may read them all.
@@ -137,8 +150,8 @@ final class LeaseRequests {
             Authorizer authorizer,
             LeaseTimeToLiveResponse response,
             Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
-        var store = engine.machine().store();
-        var lessor = engine.machine().leases();
+        var store = machine.store();
+        var lessor = machine.leases();
         long id = response.getID();
         var grantRevision = lessor.grantRevision(id);
         var keys = grantRevision == null ? null : new LeaseKeys(store, work, id, grantRevision);
@@ -169,19 +182,18 @@ final class LeaseRequests {
     /// Reports a lease to a peer, in one message. Only etcd members and older Cetera members request the keys.
     void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         if (!request.getKeys()) {
-            callback.done(engine.leaseRouter().timeToLiveHere(request));
+            callback.done(leaseRouter.timeToLiveHere(request));
             return;
         }
         work.later(callback, () -> {
-            var size = new Attachments(engine.machine().store()).size(request.getID());
-            var grant = engine.sortMemory()
-                    .tryAcquireAll(size.keys() * LISTED_KEY_BYTES + size.keyBytes() * LISTED_KEY_COPIES);
+            var size = new Attachments(machine.store()).size(request.getID());
+            var grant = sortMemory.tryAcquireAll(size.keys() * LISTED_KEY_BYTES + size.keyBytes() * LISTED_KEY_COPIES);
             if (grant == null) {
                 callback.refused(Refusal.ANSWER_TOO_LARGE);
                 return;
             }
             try {
-                callback.done(engine.leaseRouter().timeToLiveHere(request));
+                callback.done(leaseRouter.timeToLiveHere(request));
             } finally {
                 grant.release().run();
             }
@@ -196,7 +208,7 @@ final class LeaseRequests {
 
     /// Lists the leases if the caller may read all their keys, because knowing a lease ID is enough to revoke it.
     private void listNow(Authorizer authorizer, Callback<LeaseLeasesResponse> callback) {
-        var lessor = engine.machine().leases();
+        var lessor = machine.leases();
         authorizer.enter(
                 needs -> needs.leasedKeys(() -> lessor.list().stream()
                         .flatMap(id -> StreamSupport.stream(lessor.keys(id).spliterator(), false))
@@ -208,7 +220,7 @@ final class LeaseRequests {
     /// Builds one list at a time, because it takes about a third as much memory as the leases themselves.
     private synchronized void list(Callback<LeaseLeasesResponse> callback) {
         var response = LeaseLeasesResponse.newBuilder();
-        for (long id : engine.machine().leases().list()) {
+        for (long id : machine.leases().list()) {
             response.addLeases(LeaseStatus.newBuilder().setID(id));
         }
         callback.done(response.build());

@@ -50,7 +50,6 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.auth.Authorization;
-import dev.cetera.config.MemberSetting;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
@@ -61,17 +60,16 @@ import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.V2Backend;
-import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.autopilot.Autopilot;
-import dev.cetera.node.autopilot.Observer;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.raft.Role;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Implements [Node] on an [Engine]. Requests go to the engine from the calling thread, and long operations go to
+/// Implements [Node] on an [Engine]. Requests go to their handlers on the calling thread, and long operations go to
 /// executors. It has no thread or clock of its own, so it works the same in the simulator and in a process.
 ///
 /// Each instance serves one caller. The first acts as the member itself, and [#as] creates the others. The state that
@@ -79,23 +77,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class LocalNode implements Node {
-    /// The request handlers shared by the instances of all callers.
-    private record Handlers(
-            RaftRequests proposals,
-            MemberRequests changes,
-            LearnerPromotions promotions,
-            DowngradeRequests downgrades,
-            ReleaseRequests releases,
-            KeyRequests keys,
-            LeaseRequests leases,
-            MaintenanceRequests maintenance,
-            AuthRequests accounts,
-            Authenticator authentication,
-            V2Backend v2,
-            @Nullable Autopilot autopilot) {}
-
-    private final Engine engine;
-    private final Handlers handlers;
+    private final MemberState state;
+    private final RequestHandlers handlers;
     private final Authorizer authorizer;
     private final LocalNode anonymousNode;
 
@@ -117,46 +100,24 @@ public final class LocalNode implements Node {
             BlockingExecutor passwords,
             BlockingExecutor maintenance,
             BlockingExecutor keyHashes) {
-        var requests = new RaftRequests(engine);
-        this.engine = engine;
-        this.handlers = new Handlers(
-                requests,
-                new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
-                new LearnerPromotions(engine, requests),
-                new DowngradeRequests(engine, requests),
-                new ReleaseRequests(engine, requests),
-                new KeyRequests(
-                        engine.machine(),
-                        engine.sortMemory(),
-                        requests,
-                        work,
-                        engine.time(),
-                        engine.metrics(),
-                        new SlowRequestLogger(engine.config().slowApplyNanos())),
-                new LeaseRequests(engine, requests, work),
-                new MaintenanceRequests(engine, requests, keyHashes, maintenance),
-                new AuthRequests(engine, requests, passwords),
-                new Authenticator(engine, passwords),
-                new V2Requests(engine, passwords),
-                engine.config().settings().get(MemberSetting.AUTOPILOT)
-                        ? new Autopilot(engine, passwords, maintenance, keyHashes)
-                        : null);
-        this.authorizer = new Authorizer(engine.machine(), new Caller.Member());
-        this.anonymousNode = new LocalNode(engine, handlers);
+        this.state = engine.state();
+        this.handlers = RequestHandlers.of(engine, work, passwords, maintenance, keyHashes);
+        this.authorizer = new Authorizer(state.machine(), new Caller.Member());
+        this.anonymousNode = new LocalNode(state, handlers);
     }
 
     /// Creates the node for anonymous callers.
-    private LocalNode(Engine engine, Handlers handlers) {
-        this.engine = engine;
+    private LocalNode(MemberState state, RequestHandlers handlers) {
+        this.state = state;
         this.handlers = handlers;
-        this.authorizer = new Authorizer(engine.machine(), new Caller.Anonymous());
+        this.authorizer = new Authorizer(state.machine(), new Caller.Anonymous());
         this.anonymousNode = this;
     }
 
-    private LocalNode(Engine engine, Handlers handlers, Caller caller, LocalNode anonymousNode) {
-        this.engine = engine;
+    private LocalNode(MemberState state, RequestHandlers handlers, Caller caller, LocalNode anonymousNode) {
+        this.state = state;
         this.handlers = handlers;
-        this.authorizer = new Authorizer(engine.machine(), caller);
+        this.authorizer = new Authorizer(state.machine(), caller);
         this.anonymousNode = anonymousNode;
     }
 
@@ -166,7 +127,7 @@ public final class LocalNode implements Node {
     public Node as(Caller caller) {
         return caller instanceof Caller.Anonymous
                 ? anonymousNode
-                : new LocalNode(engine, handlers, caller, anonymousNode);
+                : new LocalNode(state, handlers, caller, anonymousNode);
     }
 
     @Override
@@ -181,17 +142,17 @@ public final class LocalNode implements Node {
 
     @Override
     public void identify(String token, Callback<Caller> callback) {
-        handlers.authentication().identify(token, callback);
+        handlers.authenticator().identify(token, callback);
     }
 
     @Override
     public void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
-        handlers.authentication().authenticate(request, callback);
+        handlers.authenticator().authenticate(request, callback);
     }
 
     @Override
     public <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
-        handlers.accounts().propose(authorizer, request, type, callback);
+        handlers.auth().propose(authorizer, request, type, callback);
     }
 
     @Override
@@ -203,98 +164,98 @@ public final class LocalNode implements Node {
 
     @Override
     public long clusterId() {
-        return engine.clusterId();
+        return state.clusterId();
     }
 
     @Override
     public long memberId() {
-        return engine.memberId();
+        return state.memberId();
     }
 
     @Override
     public long term() {
-        return engine.status().term();
+        return state.status().term();
     }
 
     @Override
     public long revision() {
-        return engine.machine().store().view().revision();
+        return state.machine().store().view().revision();
     }
 
     @Override
     public boolean hasLeader() {
-        return engine.status().leader() != 0;
+        return state.status().leader() != 0;
     }
 
     @Override
     public void whenLeaderless(Runnable then) {
-        engine.leaderLoss().await(then);
+        handlers.tasks().leaderLoss().await(then);
     }
 
     @Override
     public void notWhenLeaderless(Runnable then) {
-        engine.leaderLoss().forget(then);
+        handlers.tasks().leaderLoss().forget(then);
     }
 
     @Override
     public boolean isLeader() {
-        return engine.status().role() == Role.LEADER;
+        return state.status().role() == Role.LEADER;
     }
 
     @Override
     public String clusterVersion() {
-        var version = engine.machine().members().now().version();
+        var version = state.machine().members().now().version();
         return version == null ? "not_decided" : version.text();
     }
 
     @Override
     public Version release() {
-        return engine.release();
+        return state.release();
     }
 
     @Override
     public Version reportedRelease() {
-        return engine.reportedRelease();
+        return state.reportedRelease();
     }
 
     @Override
     public @Nullable Version autoUpgradeRelease() {
-        return engine.config().autoUpgradeRelease();
+        return state.config().autoUpgradeRelease();
     }
 
     @Override
     public @Nullable Version readyVersion() {
-        return engine.readyVersion();
+        return state.readyVersion();
     }
 
     @Override
     public @Nullable Version lowestEtcdRelease() {
-        return engine.peerReleases().lowestEtcd();
+        return state.peerReleases().lowestEtcd();
     }
 
     @Override
     public Progress progress() {
-        return engine.progress();
+        return state.progress();
     }
 
     @Override
     public @Nullable String divergence() {
-        return engine.divergence();
+        return state.divergence();
     }
 
     @Override
     public boolean isDowngrading() {
-        return engine.membership().downgradeTarget() != null;
+        return state.membership().downgradeTarget() != null;
     }
 
     @Override
     public List<AlarmMember> alarms() {
-        return engine.machine().alarms().list();
+        return state.machine().alarms().list();
     }
 
     @Override
     public long slowCallNanos() {
-        return engine.slowCallNanos();
+        return state.slowCallNanos();
     }
 
     @Override
@@ -367,17 +328,17 @@ public final class LocalNode implements Node {
 
     @Override
     public List<dev.cetera.cluster.Member> members() {
-        return engine.machine().members().now().members();
+        return state.machine().members().now().members();
     }
 
     @Override
     public void caughtUp(Callback<Long> callback) {
-        engine.caughtUp(callback);
+        handlers.tasks().caughtUp(callback);
     }
 
     @Override
     public void renewAsPrimary(long lease, Callback<Long> callback) {
-        engine.renewAsPrimary(lease, callback);
+        handlers.tasks().renewAsPrimary(lease, callback);
     }
 
     @Override
@@ -391,7 +352,7 @@ public final class LocalNode implements Node {
         Callback<Caller> identified = Callback.onTheWayTo(
                 callback,
                 caller -> handlers.promotions()
-                        .promoteAsLeader(new Authorizer(engine.machine(), caller), learner, callback));
+                        .promoteAsLeader(new Authorizer(state.machine(), caller), learner, callback));
         if (token != null && asksWho()) {
             identify(token, identified);
         } else {
@@ -404,14 +365,9 @@ public final class LocalNode implements Node {
         return handlers.autopilot();
     }
 
-    private Observer observer() {
-        var autopilot = autopilot();
-        return autopilot == null ? new Observer(engine) : autopilot.observer();
-    }
-
     @Override
     public MemberReport report() {
-        return observer().report();
+        return handlers.observer().report();
     }
 
     @Override
@@ -467,23 +423,23 @@ public final class LocalNode implements Node {
         ifMayInspect(
                 callback,
                 () -> callback.done(MemberListResponse.newBuilder()
-                        .addAllMembers(MemberRequests.list(engine.membership()))
+                        .addAllMembers(MemberRequests.list(state.membership()))
                         .build()));
     }
 
     @Override
     public void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback) {
-        ifRoot(callback, () -> handlers.changes().add(authorizer, request, callback));
+        ifRoot(callback, () -> handlers.members().add(authorizer, request, callback));
     }
 
     @Override
     public void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
-        ifRoot(callback, () -> handlers.changes().remove(authorizer, request, callback));
+        ifRoot(callback, () -> handlers.members().remove(authorizer, request, callback));
     }
 
     @Override
     public void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
-        ifRoot(callback, () -> handlers.changes().update(authorizer, request, callback));
+        ifRoot(callback, () -> handlers.members().update(authorizer, request, callback));
     }
 
     @Override
@@ -517,19 +473,20 @@ public final class LocalNode implements Node {
     public void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback) {
         ifMayInspect(callback, () -> {
             var autopilot = autopilot();
-            var _ = (autopilot == null ? observer().status() : autopilot.status()).thenAccept(callback::done);
+            var _ = (autopilot == null ? handlers.observer().status() : autopilot.status()).thenAccept(callback::done);
         });
     }
 
     private void transfer(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
-        var target = engine.membership().member(request.getTargetID());
+        var target = state.membership().member(request.getTargetID());
         if (isLeader() && (target == null || target.learner())) {
             callback.refused(Refusal.BAD_TRANSFEREE);
             return;
         }
-        engine.transferLeader(
-                request.getTargetID(),
-                Callback.onTheWayTo(callback, _ -> callback.done(MoveLeaderResponse.getDefaultInstance())));
+        handlers.consensus()
+                .transferLeader(
+                        request.getTargetID(),
+                        Callback.onTheWayTo(callback, _ -> callback.done(MoveLeaderResponse.getDefaultInstance())));
     }
 
     /// Authorizes Status and MemberList, which are open to anonymous callers at release 3.3.

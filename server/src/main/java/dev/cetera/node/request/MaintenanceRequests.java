@@ -15,22 +15,29 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.auth.Authorization;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.SnapshotSource;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
 import java.nio.channels.ClosedChannelException;
+import java.util.function.Consumer;
 
 /// Handles operator requests for the member's status, backend file and alarms. Thread-safe: stateless.
 final class MaintenanceRequests {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Consumer<Throwable> fatal;
+    private final TimeSource time;
+    private final Metrics metrics;
     private final RaftRequests requests;
     private final BlockingExecutor keyHashes;
     private final BlockingExecutor writing;
@@ -40,8 +47,17 @@ final class MaintenanceRequests {
     /// @param keyHashes the executor for hashes of all keys
     /// @param writing the executor for operations that write to the backend and may have to wait for a
     ///     defragmentation
-    MaintenanceRequests(Engine engine, RaftRequests requests, BlockingExecutor keyHashes, BlockingExecutor writing) {
-        this.engine = engine;
+    MaintenanceRequests(
+            MemberState state,
+            Consumer<Throwable> fatal,
+            NodeEnvironment environment,
+            RaftRequests requests,
+            BlockingExecutor keyHashes,
+            BlockingExecutor writing) {
+        this.state = state;
+        this.fatal = fatal;
+        this.time = environment.time();
+        this.metrics = environment.metrics();
         this.requests = requests;
         this.keyHashes = keyHashes;
         this.writing = writing;
@@ -50,7 +66,7 @@ final class MaintenanceRequests {
     void alarm(Authorizer authorizer, AlarmRequest request, Callback<AlarmResponse> callback) {
         if (request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.UNRECOGNIZED
-                && engine.peerReleases().anyEtcdHas(Feature.CRASHES_AT_UNKNOWN_ALARM)) {
+                && state.peerReleases().anyEtcdHas(Feature.CRASHES_AT_UNKNOWN_ALARM)) {
             callback.refused(Refusal.UNKNOWN_ALARM_TYPE);
             return;
         }
@@ -69,40 +85,40 @@ final class MaintenanceRequests {
     private boolean isNoOpAlarm(AlarmRequest request) {
         return request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.NONE
-                && (request.getMemberID() == 0 || Feature.ALARM_TYPE_CHECK.in(engine.usableVersion()));
+                && (request.getMemberID() == 0 || Feature.ALARM_TYPE_CHECK.in(state.usableVersion()));
     }
 
     void status(Callback<StatusResponse> callback) {
-        Status status = engine.status();
-        var backend = engine.machine().backend();
+        Status status = state.status();
+        var backend = state.machine().backend();
         var response = StatusResponse.newBuilder()
                 .setDbSize(backend.size())
                 .setDbSizeInUse(backend.sizeInUse())
                 .setLeader(status.leader())
-                .setIsLearner(engine.membership().isLearner(engine.memberId()))
-                .setRaftIndex(engine.appliedIndex())
-                .setRaftAppliedIndex(engine.appliedIndex())
+                .setIsLearner(state.membership().isLearner(state.memberId()))
+                .setRaftIndex(state.appliedIndex())
+                .setRaftAppliedIndex(state.appliedIndex())
                 .setRaftTerm(status.term());
-        var version = engine.membership().version();
-        var target = engine.membership().downgradeTarget();
+        var version = state.membership().version();
+        var target = state.membership().downgradeTarget();
         // Also reported during a downgrade to 3.5: operators wait for the storage version before they replace etcd
         // members.
-        if (Feature.STORAGE_STATUS.in(engine.reportedRelease()) || target != null) {
+        if (Feature.STORAGE_STATUS.in(state.reportedRelease()) || target != null) {
             response.setStorageVersion(version == null ? "" : version.text())
                     .setDowngradeInfo(DowngradeInfo.newBuilder()
                             .setEnabled(target != null)
                             .setTargetVersion(target == null ? "" : target.text()));
         }
-        if (Feature.STORAGE_STATUS.in(engine.reportedRelease())) {
-            response.setDbSizeQuota(engine.config().shownQuotaBytes());
+        if (Feature.STORAGE_STATUS.in(state.reportedRelease())) {
+            response.setDbSizeQuota(state.config().shownQuotaBytes());
         }
         if (status.leader() == 0) {
             response.addErrors(Refusal.NO_LEADER.text());
         }
-        if (engine.divergence() != null) {
+        if (state.divergence() != null) {
             response.addErrors(Refusal.DIVERGED.text());
         }
-        for (var alarm : engine.machine().alarms().list()) {
+        for (var alarm : state.machine().alarms().list()) {
             response.addErrors(
                     "memberID:" + Long.toUnsignedString(alarm.getMemberID()) + " alarm:" + alarm.getAlarm() + " ");
         }
@@ -111,26 +127,26 @@ final class MaintenanceRequests {
 
     void defragment(Callback<DefragmentResponse> callback) {
         write("defragment the storage backend", callback, () -> {
-            long began = engine.time().nanos();
-            engine.metrics().disk.defragInFlight.set(1);
+            long began = time.nanos();
+            metrics.disk.defragInFlight.set(1);
             try {
-                engine.machine().backend().defragment();
+                state.machine().backend().defragment();
             } catch (ClosedChannelException _) {
                 callback.refused(Refusal.STOPPED);
                 return;
             } finally {
-                engine.metrics().disk.defragInFlight.set(0);
+                metrics.disk.defragInFlight.set(0);
             }
-            engine.metrics().disk.backendDefrag.observeNanos(engine.time().nanos() - began);
+            metrics.disk.backendDefrag.observeNanos(time.nanos() - began);
             callback.done(DefragmentResponse.getDefaultInstance());
         });
     }
 
     void hash(Callback<HashResponse> callback) {
         write("hash the storage backend", callback, () -> {
-            long began = engine.time().nanos();
-            int hash = engine.machine().backend().hash();
-            engine.metrics().mvcc.hash.observeNanos(engine.time().nanos() - began);
+            long began = time.nanos();
+            int hash = state.machine().backend().hash();
+            metrics.mvcc.hash.observeNanos(time.nanos() - began);
             callback.done(HashResponse.newBuilder().setHash(hash).build());
         });
     }
@@ -143,19 +159,19 @@ final class MaintenanceRequests {
         // For the current revision, only the header identifies the revision that was hashed.
         boolean current = revision == 0;
         keyHashes.later(callback, () -> {
-            long began = engine.time().nanos();
-            var hash = engine.machine().hashKv(revision, engine.usableVersion());
-            engine.metrics().mvcc.hashRevision.observeNanos(engine.time().nanos() - began);
+            long began = time.nanos();
+            var hash = state.machine().hashKv(revision, state.usableVersion());
+            metrics.mvcc.hashRevision.observeNanos(time.nanos() - began);
             switch (hash) {
                 case Outcome.Done<KvHash>(var found)
-                when forPeer && found.ambiguous() && engine.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED) ->
+                when forPeer && found.ambiguous() && state.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED) ->
                     callback.refused(Refusal.COMPACTED);
                 case Outcome.Done<KvHash>(var found) ->
                     callback.done(HashKVResponse.newBuilder()
                             .setHeader(ResponseHeader.newBuilder().setRevision(current ? found.revision() : 0))
                             .setHash(found.hash())
                             .setCompactRevision(found.compactRevision())
-                            .setHashRevision(Feature.HASH_REVISION.in(engine.release()) ? found.revision() : 0)
+                            .setHashRevision(Feature.HASH_REVISION.in(state.release()) ? found.revision() : 0)
                             .build());
                 case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
             }
@@ -164,8 +180,8 @@ final class MaintenanceRequests {
 
     void snapshot(Callback<SnapshotSource> callback) {
         write("take a snapshot of the storage backend", callback, () -> {
-            engine.machine().backend().commit();
-            callback.done(new BackendSnapshotSource(engine.machine().backend().snapshot(), _ -> {}, engine::fail));
+            state.machine().backend().commit();
+            callback.done(new BackendSnapshotSource(state.machine().backend().snapshot(), _ -> {}, fatal));
         });
     }
 
@@ -176,7 +192,7 @@ final class MaintenanceRequests {
             try {
                 job.run();
             } catch (DiskFullException full) {
-                if (!engine.machine().backend().isWritable()) {
+                if (!state.machine().backend().isWritable()) {
                     throw full;
                 }
                 LOG.error("failed to " + operation + " (" + full.getMessage() + ")");

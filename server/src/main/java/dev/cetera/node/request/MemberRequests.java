@@ -17,7 +17,7 @@ import dev.cetera.cluster.PeerUrls;
 import dev.cetera.config.Clustering.Caution;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.raft.Capabilities;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.node.spi.MemberConfig;
@@ -35,15 +35,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe; no method blocks.
 final class MemberRequests {
-    private final Engine engine;
+    private final MemberState state;
     private final RaftRequests requests;
     private final MemberConfig config;
     private final RaftTransport transport;
     private final TimeSource time;
 
     MemberRequests(
-            Engine engine, RaftRequests requests, MemberConfig config, RaftTransport transport, TimeSource time) {
-        this.engine = engine;
+            MemberState state, RaftRequests requests, MemberConfig config, RaftTransport transport, TimeSource time) {
+        this.state = state;
         this.requests = requests;
         this.config = config;
         this.transport = transport;
@@ -76,7 +76,7 @@ final class MemberRequests {
         var added = new dev.cetera.cluster.Member(id, urls, "", List.of(), request.getIsLearner());
         var why = request.getIsLearner() ? capabilities().refusesLearners() : null;
         if (why == null) {
-            why = whenStrict(() -> reconfigCheck().add(added, engine.release()));
+            why = whenStrict(() -> reconfigCheck().add(added, state.release()));
         }
         propose(
                 authorizer,
@@ -110,12 +110,12 @@ final class MemberRequests {
         } catch (BadClusterException _) {
             urls.clear();
         }
-        boolean isMember = engine.membership().member(request.getID()) != null;
+        boolean isMember = state.membership().member(request.getID()) != null;
         var why = isMember ? Refusal.BAD_MEMBER_URLS : Refusal.MEMBER_NOT_FOUND;
         propose(
                 authorizer,
                 urls.isEmpty() ? why : null,
-                requestId -> engine.membership().isLearner(request.getID())
+                requestId -> state.membership().isLearner(request.getID())
                         ? Members.updateLearner(requestId, request.getID(), urls)
                         : Members.update(requestId, request.getID(), urls),
                 callback,
@@ -125,11 +125,11 @@ final class MemberRequests {
     }
 
     private Capabilities capabilities() {
-        return new Capabilities(engine.usableVersion());
+        return new Capabilities(state.usableVersion());
     }
 
     private StrictReconfigCheck reconfigCheck() {
-        return new StrictReconfigCheck(engine.membership(), engine.memberId(), transport::activeSince, time.nanos());
+        return new StrictReconfigCheck(state.membership(), state.memberId(), transport::activeSince, time.nanos());
     }
 
     private @Nullable Refusal whenStrict(Supplier<@Nullable Refusal> check) {

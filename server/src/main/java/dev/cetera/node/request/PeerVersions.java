@@ -1,8 +1,9 @@
 package dev.cetera.node.request;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -12,10 +13,14 @@ import java.util.function.Predicate;
 ///
 /// Thread-safe: stateless.
 final class PeerVersions {
-    private final Engine engine;
+    private final MemberState state;
+    private final RaftTransport transport;
+    private final PeerClient peerClient;
 
-    PeerVersions(Engine engine) {
-        this.engine = engine;
+    PeerVersions(MemberState state, RaftTransport transport, PeerClient peerClient) {
+        this.state = state;
+        this.transport = transport;
+        this.peerClient = peerClient;
     }
 
     /// Returns whether every other member's report satisfies the predicate.
@@ -37,15 +42,15 @@ final class PeerVersions {
     }
 
     private List<Member> others() {
-        return engine.membership().members().stream()
-                .filter(member -> member.id() != engine.memberId())
+        return state.membership().members().stream()
+                .filter(member -> member.id() != state.memberId())
                 .toList();
     }
 
     private CompletableFuture<Boolean> reportMatches(Member member, Predicate<PeerClient.Versions> predicate) {
-        if (engine.link().activeSince(member.id()).isEmpty()) {
+        if (transport.activeSince(member.id()).isEmpty()) {
             return CompletableFuture.completedFuture(false);
         }
-        return engine.peers().versions(member).handle((versions, _) -> versions != null && predicate.test(versions));
+        return peerClient.versions(member).handle((versions, _) -> versions != null && predicate.test(versions));
     }
 }

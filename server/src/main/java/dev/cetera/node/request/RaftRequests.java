@@ -5,26 +5,36 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.Authorization;
 import dev.cetera.entry.Operations;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StageListener;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Consensus;
 import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.ConfChange;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Submits client requests to an [Engine] and returns typed responses. Thread-safe: stateless.
+/// Submits client requests to raft and returns typed responses. Thread-safe: stateless.
 final class RaftRequests {
     /// The maximum number of attempts for a request if the auth revision changes while it is in flight.
     private static final int MAX_ATTEMPTS = 5;
 
-    private final Engine engine;
+    private final Proposer proposer;
+    private final Consensus consensus;
+    private final TimeSource time;
+    private final Metrics metrics;
 
-    RaftRequests(Engine engine) {
-        this.engine = engine;
+    RaftRequests(Proposer proposer, Consensus consensus, NodeEnvironment environment) {
+        this.proposer = proposer;
+        this.consensus = consensus;
+        this.time = environment.time();
+        this.metrics = environment.metrics();
     }
 
     /// Proposes a request if the caller is authorized.
@@ -38,9 +48,7 @@ final class RaftRequests {
                 type,
                 MAX_ATTEMPTS,
                 new TimedCallback<>(
-                        callback,
-                        engine.time(),
-                        (success, nanos) -> engine.metrics().requests.completed(operation, success, nanos)));
+                        callback, time, (success, nanos) -> metrics.requests.completed(operation, success, nanos)));
     }
 
     private <T> void propose(
@@ -63,11 +71,7 @@ final class RaftRequests {
     /// Proposes a membership change if the caller is root. A conf change carries no user and is not checked at
     /// apply time, so the check uses the up-to-date auth state.
     void reconfigure(Authorizer authorizer, LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
-        authorizeLinearizable(
-                authorizer,
-                Authorization::root,
-                callback,
-                _ -> engine.proposer().reconfigure(change, callback));
+        authorizeLinearizable(authorizer, Authorization::root, callback, _ -> proposer.reconfigure(change, callback));
     }
 
     /// Proposes an authorized request.
@@ -80,7 +84,7 @@ final class RaftRequests {
             Class<T> type,
             int tries,
             Callback<T> callback) {
-        engine.proposer().propose(request, authorizer.caller().under(authSnapshot), new Callback<>() {
+        proposer.propose(request, authorizer.caller().under(authSnapshot), new Callback<>() {
             @Override
             public void done(Outcome<?> outcome) {
                 switch (outcome) {
@@ -143,12 +147,12 @@ final class RaftRequests {
     /// @param callback fails if the linearizable read fails
     void afterLinearization(Callback<?> callback, Runnable then) {
         var stages = StageListener.current();
-        long startNanos = stages == null ? 0 : engine.time().nanos();
-        engine.linearize(new Callback<>() {
+        long startNanos = stages == null ? 0 : time.nanos();
+        consensus.linearize(new Callback<>() {
             @Override
             public void done(Long index) {
                 if (stages != null) {
-                    stages.stageEnded("read index", startNanos, engine.time().nanos());
+                    stages.stageEnded("read index", startNanos, time.nanos());
                 }
                 then.run();
             }

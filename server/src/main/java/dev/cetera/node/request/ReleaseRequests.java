@@ -7,9 +7,11 @@ import dev.cetera.auth.Authorization;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.release.ReleasePlan;
 import dev.cetera.node.spi.PeerClient.Versions;
+import dev.cetera.node.task.ReleaseUpgrader;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -21,11 +23,15 @@ import java.util.Map;
 final class ReleaseRequests {
     private static final Log LOG = Log.of("etcdserver");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Proposer proposer;
+    private final ReleaseUpgrader releaseUpgrader;
     private final RaftRequests requests;
 
-    ReleaseRequests(Engine engine, RaftRequests requests) {
-        this.engine = engine;
+    ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader releaseUpgrader, RaftRequests requests) {
+        this.state = state;
+        this.proposer = proposer;
+        this.releaseUpgrader = releaseUpgrader;
         this.requests = requests;
     }
 
@@ -36,8 +42,8 @@ final class ReleaseRequests {
             return;
         }
         requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
-            var _ = engine.peerReleases()
-                    .fetchAll(engine.versions())
+            var _ = state.peerReleases()
+                    .fetchAll(state.versions())
                     .thenAccept(responses -> step(request, release.withoutPatch(), responses, callback))
                     .exceptionally(bug -> {
                         LOG.error("failed to plan the change of release (" + bug + ")");
@@ -52,16 +58,16 @@ final class ReleaseRequests {
             Version target,
             Map<Long, Versions> responses,
             Callback<ChangeReleaseResponse> callback) {
-        var now = engine.membership();
-        boolean hasV2Content = engine.machine().v2().hasUserKeys();
-        var plan = new ReleasePlan(now, engine.confState(), hasV2Content, target, request.getDowngrade(), responses);
+        var now = state.membership();
+        boolean hasV2Content = state.machine().v2().hasUserKeys();
+        var plan = new ReleasePlan(now, state.confState(), hasV2Content, target, request.getDowngrade(), responses);
         var response = plan.describe()
-                .addAllWarnings(warnings(engine.release(), target, hasV2Content))
+                .addAllWarnings(warnings(state.release(), target, hasV2Content))
                 .build();
         var step = plan.step();
         if (!request.getDryRun() && response.getObstaclesCount() == 0) {
             // The request replaces any downgrade by etcd's protocol, whose end must not restore the earlier version.
-            engine.abandonKeptRelease();
+            releaseUpgrader.abandonKeptRelease();
         }
         if (step == null || request.getDryRun()) {
             callback.done(response);
@@ -69,14 +75,13 @@ final class ReleaseRequests {
         }
         LOG.notice("changing the release to " + target.shortText() + " on request: " + response.getStep());
         // A failed precondition is not an error: the client's next call reports the cause.
-        engine.proposer()
-                .proposeInternal(step.request(now), Callback.onTheWayTo(callback, _ -> callback.done(response)));
+        proposer.proposeInternal(step.request(now), Callback.onTheWayTo(callback, _ -> callback.done(response)));
     }
 
     private List<String> warnings(Version from, Version to, boolean hasV2Content) {
         boolean losesV2Api = Feature.V2_API_BY_DEFAULT.in(from)
                 && !Feature.V2_API_BY_DEFAULT.in(to)
-                && !engine.config().settings().isSet(MemberSetting.ENABLE_V2);
+                && !state.config().settings().isSet(MemberSetting.ENABLE_V2);
         return hasV2Content && losesV2Api
                 ? List.of("the v2 store has keys, and release " + to.shortText()
                         + " serves them only on members that were started with --enable-v2")

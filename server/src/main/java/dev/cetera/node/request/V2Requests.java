@@ -3,58 +3,61 @@ package dev.cetera.node.request;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.V2Backend;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.raft.Proposer;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Reader;
 import dev.cetera.version.Feature;
 
-/// Implements [V2Backend] on an [Engine]. Thread-safe.
+/// Implements [V2Backend] for the local member. Thread-safe.
 ///
 /// @param passwords the executor for bcrypt
-record V2Requests(Engine engine, BlockingExecutor passwords) implements V2Backend {
+record V2Requests(MemberState state, Proposer proposer, PasswordHasher passwordHasher, BlockingExecutor passwords)
+        implements V2Backend {
     @Override
     public V2Reader store() {
-        return engine.machine().v2();
+        return state.machine().v2();
     }
 
     @Override
     public void propose(Request request, Callback<V2Outcome> callback) {
-        var peers = engine.peerReleases();
+        var peers = state.peerReleases();
         var _ = peers.refresh().thenRun(() -> {
             if (peers.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
                 callback.refused(Refusal.NOT_CAPABLE);
             } else {
-                engine.proposer().proposeV2(request, callback);
+                proposer.proposeV2(request, callback);
             }
         });
     }
 
     @Override
     public long appliedIndex() {
-        return engine.appliedIndex();
+        return state.appliedIndex();
     }
 
     @Override
     public long leaderId() {
-        return engine.status().leader();
+        return state.status().leader();
     }
 
     @Override
     public Membership membership() {
-        return engine.membership();
+        return state.membership();
     }
 
     @Override
     public void hashPassword(String password, Callback<ByteString> callback) {
-        passwords.later(callback, () -> callback.done(engine.hashing().hash(password)));
+        passwords.later(callback, () -> callback.done(passwordHasher.hash(password)));
     }
 
     @Override
     public void checkPassword(ByteString hash, String password, Callback<Boolean> callback) {
-        passwords.later(callback, () -> callback.done(engine.hashing().matches(hash, password)));
+        passwords.later(callback, () -> callback.done(passwordHasher.matches(hash, password)));
     }
 }

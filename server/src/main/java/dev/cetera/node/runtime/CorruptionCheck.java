@@ -81,8 +81,10 @@ public final class CorruptionCheck {
     ///
     /// @param work the executor that computes hashes
     public static CorruptionCheck of(Engine engine, BlockingExecutor work) {
-        var self = new LocalHasher(engine, work);
-        return new CorruptionCheck(engine.memberId(), engine::membership, engine.peers(), self, engine.config());
+        var state = engine.state();
+        var self = new LocalHasher(state, engine.consensus(), engine.proposer(), work);
+        return new CorruptionCheck(
+                state.memberId(), state::membership, engine.environment().peers(), self, state.config());
     }
 
     // Initial check

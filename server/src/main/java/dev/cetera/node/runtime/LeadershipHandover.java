@@ -6,7 +6,8 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Consensus;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Role;
 import java.util.Comparator;
@@ -22,7 +23,8 @@ import java.util.concurrent.TimeoutException;
 public final class LeadershipHandover {
     private static final Log LOG = Log.of("etcdserver");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Consensus consensus;
     private final RaftTransport transport;
     private final TimeSource time;
     private final long timeoutNanos;
@@ -36,8 +38,10 @@ public final class LeadershipHandover {
     /// Creates the handover.
     ///
     /// @param timeoutNanos the timeout of the transfer
-    public LeadershipHandover(Engine engine, RaftTransport transport, TimeSource time, long timeoutNanos) {
-        this.engine = engine;
+    public LeadershipHandover(
+            MemberState state, Consensus consensus, RaftTransport transport, TimeSource time, long timeoutNanos) {
+        this.state = state;
+        this.consensus = consensus;
         this.transport = transport;
         this.time = time;
         this.timeoutNanos = timeoutNanos;
@@ -46,9 +50,9 @@ public final class LeadershipHandover {
     /// Blocks until another member is the leader or the transfer times out. May be called again if this member
     /// could have regained leadership.
     public void run() throws InterruptedException {
-        if (engine.status().role() != Role.LEADER) {
+        if (state.status().role() != Role.LEADER) {
             skipped("stopping non-leader member");
-        } else if (engine.membership().members().stream()
+        } else if (state.membership().members().stream()
                         .filter(member -> !member.learner())
                         .count()
                 <= 1) {
@@ -74,8 +78,8 @@ public final class LeadershipHandover {
     /// other.
     private OptionalLong longestConnected() {
         long now = time.nanos();
-        return engine.membership().members().stream()
-                .filter(member -> !member.learner() && member.id() != engine.memberId())
+        return state.membership().members().stream()
+                .filter(member -> !member.learner() && member.id() != state.memberId())
                 .mapToLong(Member::id)
                 .filter(id -> transport.activeSince(id).isPresent())
                 .boxed()
@@ -89,7 +93,7 @@ public final class LeadershipHandover {
         lastTransferee = successor;
         // Completes with the error message, or an empty string on success.
         var failure = new CompletableFuture<String>();
-        engine.transferLeader(successor, new Callback<>() {
+        consensus.transferLeader(successor, new Callback<>() {
             @Override
             public void done(Long leader) {
                 failure.complete("");
@@ -113,6 +117,6 @@ public final class LeadershipHandover {
     }
 
     private void failed(String why) {
-        LOG.warning(MemberId.text(engine.memberId()) + " failed to transfer leadership (" + why + ")");
+        LOG.warning(MemberId.text(state.memberId()) + " failed to transfer leadership (" + why + ")");
     }
 }

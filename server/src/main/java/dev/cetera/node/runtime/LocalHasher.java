@@ -11,7 +11,9 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.CompletableFutures;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Consensus;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.raft.Proposer;
 import dev.cetera.raft.Role;
 import dev.cetera.version.Feature;
 import java.util.List;
@@ -23,37 +25,41 @@ import java.util.concurrent.CompletableFuture;
 final class LocalHasher implements CorruptionCheck.LocalState {
     private static final Log LOG = Log.of("etcdserver");
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Consensus consensus;
+    private final Proposer proposer;
     private final BlockingExecutor work;
 
-    LocalHasher(Engine engine, BlockingExecutor work) {
-        this.engine = engine;
+    LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor work) {
+        this.state = state;
+        this.consensus = consensus;
+        this.proposer = proposer;
         this.work = work;
     }
 
     @Override
     public CompletableFuture<KvHash> hash() {
-        return CompletableFutures.on(work, () -> engine.machine().store().hashKv(0));
+        return CompletableFutures.on(work, () -> state.machine().store().hashKv(0));
     }
 
     @Override
     public List<KvHash> compactionHashes(long afterRevision) {
-        return engine.machine().store().compactionHashes().after(afterRevision);
+        return state.machine().store().compactionHashes().after(afterRevision);
     }
 
     @Override
     public void linearize(Callback<Long> callback) {
-        engine.linearize(callback);
+        consensus.linearize(callback);
     }
 
     @Override
     public boolean leads() {
-        return engine.status().role() == Role.LEADER;
+        return state.status().role() == Role.LEADER;
     }
 
     @Override
     public boolean anyMemberMayHave(Feature feature) {
-        return engine.anyMemberMayHave(feature);
+        return state.anyMemberMayHave(feature);
     }
 
     @Override
@@ -62,7 +68,7 @@ final class LocalHasher implements CorruptionCheck.LocalState {
                 .setMemberID(member)
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.CORRUPT);
-        engine.proposer().propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
+        proposer.propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
             public void done(Outcome<?> outcome) {}
 

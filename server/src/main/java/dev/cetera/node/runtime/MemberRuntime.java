@@ -1,6 +1,5 @@
 package dev.cetera.node.runtime;
 
-import dev.cetera.apply.StateMemory;
 import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Setting;
@@ -14,9 +13,9 @@ import dev.cetera.loop.Scheduler;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.Node;
-import dev.cetera.node.SortMemory;
 import dev.cetera.node.bootstrap.HostResolver;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.Shutdown;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -54,12 +53,11 @@ public final class MemberRuntime implements AutoCloseable {
     private static final Log LOG = Log.of("etcdserver");
 
     private final Engine engine;
-    private final Store store;
     private final LocalNode localNode;
     private final LeadershipHandover leadershipHandover;
-    private final Scheduler scheduler = new Scheduler(this::fail);
-    private final WorkerPools workers = new WorkerPools(this::fail);
-    private final CompletableFuture<Void> published = new CompletableFuture<>();
+    private final Scheduler scheduler;
+    private final WorkerPools workers;
+    private final CompletableFuture<Void> published;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /// Opens the data directory and starts the member. It may serve clients once [#published] completes.
@@ -82,7 +80,7 @@ public final class MemberRuntime implements AutoCloseable {
             if (restarts && config.clustering().initialCheck()) {
                 await(check.initial());
             }
-            member.run(config, check, new MembershipCheck(member.engine, config, around.peers()));
+            member.run(config, check, new MembershipCheck(member.engine.state(), member::fail, config, around.peers()));
             started = true;
             return member;
         } finally {
@@ -104,30 +102,35 @@ public final class MemberRuntime implements AutoCloseable {
     private MemberRuntime(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around)
             throws IOException {
         long pauseMillis = millis(config, MemberSetting.COMPACTION_SLEEP_INTERVAL, COMPACTION_PAUSE_MILLIS);
-        this.engine = Engine.open(
-                disk,
-                config,
-                watchers,
-                around.withResolve(new HostResolver())
-                        .withReading(workers.readers())
-                        .withContinueSoon(() -> scheduler.later(this::compactMore, pauseMillis))
-                        .withPublished(() -> published.complete(null)));
-        this.store = engine.machine().store();
+        var shutdown = new Shutdown(around.fatal());
+        var clock = new Scheduler(shutdown::fail);
+        var publication = new CompletableFuture<Void>();
+        this.scheduler = clock;
+        this.published = publication;
+        this.workers = new WorkerPools(shutdown::fail);
+        var environment = around.withResolve(new HostResolver())
+                .withReading(workers.readers())
+                .withContinueSoon(step -> clock.later(step, pauseMillis))
+                .withPublished(() -> publication.complete(null));
+        this.engine = Engine.open(disk, config, watchers, environment, shutdown);
         this.localNode = new LocalNode(
                 engine, workers.longWork(), workers.passwords(), workers.maintenance(), workers.keyHashes());
-        this.leadershipHandover =
-                new LeadershipHandover(engine, engine.link(), engine.time(), config.requestTimeoutNanos());
+        this.leadershipHandover = new LeadershipHandover(
+                engine.state(), engine.consensus(), around.link(), around.time(), config.requestTimeoutNanos());
     }
 
     private void run(MemberConfig config, CorruptionCheck check, MembershipCheck membershipCheck) {
         engine.loops().forEach(Loop::start);
-        engine.tick();
-        scheduler.every(new CoalescingTicker(engine::tick, engine.time(), config.tickMillis()), config.tickMillis());
+        var timers = engine.timers();
+        timers.tick();
+        scheduler.every(
+                new CoalescingTicker(timers::tick, engine.environment().time(), config.tickMillis()),
+                config.tickMillis());
         long commitMillis = millis(config, MemberSetting.BACKEND_BATCH_INTERVAL, COMMIT_MILLIS);
-        scheduler.every(engine::commitIfBusy, commitMillis);
-        scheduler.every(engine::commit, IDLE_COMMIT_INTERVALS * commitMillis);
-        scheduler.every(engine::sweep, SWEEP_MILLIS);
-        scheduler.every(engine::purge, PURGE_MILLIS);
+        scheduler.every(timers::commitIfBusy, commitMillis);
+        scheduler.every(timers::commit, IDLE_COMMIT_INTERVALS * commitMillis);
+        scheduler.every(timers::sweep, SWEEP_MILLIS);
+        scheduler.every(timers::purge, PURGE_MILLIS);
         scheduler.every(membershipCheck::round, MembershipCheck.ROUND_MILLIS);
         var _ = published.thenRun(membershipCheck::confirm);
         var autopilot = localNode.autopilot();
@@ -156,10 +159,6 @@ public final class MemberRuntime implements AutoCloseable {
         return given.isPositive() ? Math.max(1, given.toMillis()) : fallback;
     }
 
-    private void compactMore() {
-        engine.compactMore();
-    }
-
     /// Returns the entry point for client requests.
     public Node node() {
         return localNode;
@@ -167,12 +166,12 @@ public final class MemberRuntime implements AutoCloseable {
 
     /// Returns the receiver of peer messages.
     public RaftReceiver inbound() {
-        return engine;
+        return engine.receiver();
     }
 
     /// Reports a fatal error in a component that serves this member. The member stops as if it had failed itself.
     public void fail(Throwable why) {
-        engine.fail(why);
+        engine.shutdown().fail(why);
     }
 
     /// Completes when the member's name and URLs are published through raft. It may then serve clients.
@@ -186,16 +185,12 @@ public final class MemberRuntime implements AutoCloseable {
 
     /// Completes if the member is found to differ from the majority of its cluster.
     public CompletableFuture<String> diverged() {
-        return engine.diverged();
+        return engine.state().diverged();
     }
 
     /// Returns the MVCC store, for watchers.
     public Store store() {
-        return store;
-    }
-
-    public StateMemory stateMemory() {
-        return engine.machine().memory();
+        return engine.machine().store();
     }
 
     /// See [Engine#join].
@@ -203,42 +198,9 @@ public final class MemberRuntime implements AutoCloseable {
         engine.join(pool);
     }
 
-    /// Returns the number of proposals that were refused to keep [#stateMemory] within its limit.
-    public long growthRefusals() {
-        return engine.growthRefusals();
-    }
-
-    /// Returns the size of the local clients' writes that are not yet applied.
-    public long proposalBytes() {
-        return engine.proposalBytes();
-    }
-
-    /// Returns the number of writes that were refused because too many others were waiting.
-    public long proposalRefusals() {
-        return engine.proposalRefusals();
-    }
-
-    public SortMemory sortMemory() {
-        return engine.sortMemory();
-    }
-
-    /// Returns the metrics that are polled instead of reported through events.
-    public Stats figures() {
-        var status = engine.status();
-        return new Stats(status.commit(), engine.appliedIndex(), engine.proposalsWaiting(), engine.walBytesWritten());
-    }
-
-    /// The member's progress counters.
-    ///
-    /// @param committed the index of the last committed entry
-    /// @param applied the index of the last applied entry
-    /// @param pending the number of proposals without a response
-    /// @param walBytes the bytes written to the WAL since startup
-    public record Stats(long committed, long applied, long pending, long walBytes) {}
-
-    /// Returns the backend.
-    public dev.cetera.schema.Backend backend() {
-        return engine.machine().backend();
+    /// Returns the engine, from which metrics are read.
+    public Engine engine() {
+        return engine;
     }
 
     /// Transfers leadership if this member is the leader and another can take over. Call it before [#close], while
@@ -254,7 +216,7 @@ public final class MemberRuntime implements AutoCloseable {
             return;
         }
         scheduler.stop();
-        engine.refuseAll();
+        engine.shutdown().rejectRequests();
         workers.close();
         engine.machine().backend().stopDefragmenting();
         boolean interrupted = false;

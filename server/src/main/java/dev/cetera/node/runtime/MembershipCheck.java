@@ -4,7 +4,7 @@ import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.node.StartException;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerClient.ClusterView;
@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /// Stops a starting member that can never join its cluster, and would otherwise wait for a leader indefinitely. That
 /// is so if most of its peers belong to another cluster that is in service, or if it has no data and they do not list
@@ -26,7 +27,8 @@ final class MembershipCheck {
     static final long ROUND_MILLIS = 3000;
     static final int CONFIRMATIONS = 3;
 
-    private final Engine engine;
+    private final MemberState state;
+    private final Consumer<Throwable> fatal;
     private final MemberConfig config;
     private final PeerClient peers;
     private final AtomicBoolean running = new AtomicBoolean();
@@ -35,8 +37,9 @@ final class MembershipCheck {
     /// Set once a leader is known, which proves that this member belongs to its cluster.
     private volatile boolean confirmedMember;
 
-    MembershipCheck(Engine engine, MemberConfig config, PeerClient peers) {
-        this.engine = engine;
+    MembershipCheck(MemberState state, Consumer<Throwable> fatal, MemberConfig config, PeerClient peers) {
+        this.state = state;
+        this.fatal = fatal;
         this.config = config;
         this.peers = peers;
     }
@@ -61,7 +64,7 @@ final class MembershipCheck {
     }
 
     private boolean isMember() {
-        if (!confirmedMember && engine.status().leader() != 0) {
+        if (!confirmedMember && state.status().leader() != 0) {
             confirm();
         }
         return confirmedMember;
@@ -70,8 +73,8 @@ final class MembershipCheck {
     /// Returns one URL of each other voter. A member without entries knows them only from its flags.
     private List<String> peerUrls() {
         if (!hasNoEntries()) {
-            return engine.membership().members().stream()
-                    .filter(member -> member.id() != engine.memberId() && !member.learner())
+            return state.membership().members().stream()
+                    .filter(member -> member.id() != state.memberId() && !member.learner())
                     .flatMap(member -> member.peerUrls().stream().limit(1))
                     .toList();
         }
@@ -87,7 +90,7 @@ final class MembershipCheck {
     }
 
     private boolean hasNoEntries() {
-        return engine.status().commit() == 0;
+        return state.status().commit() == 0;
     }
 
     private void evaluate(List<ClusterView> views, int peerCount) {
@@ -95,25 +98,25 @@ final class MembershipCheck {
         if (2 * excluding.size() <= peerCount || isMember()) {
             confirmations.set(0);
         } else if (confirmations.incrementAndGet() == CONFIRMATIONS) {
-            engine.fail(new StartException(explain(excluding.getFirst())));
+            fatal.accept(new StartException(explain(excluding.getFirst())));
         }
     }
 
     private boolean excludesThisMember(ClusterView view) {
-        if (view.clusterId() != engine.clusterId()) {
+        if (view.clusterId() != state.clusterId()) {
             return view.members().stream()
                     .anyMatch(member -> !member.clientUrls().isEmpty());
         }
         return hasNoEntries()
                 && !view.members().isEmpty()
-                && view.members().stream().noneMatch(member -> member.id() == engine.memberId());
+                && view.members().stream().noneMatch(member -> member.id() == state.memberId());
     }
 
     private String explain(ClusterView view) {
-        var self = "member " + MemberId.text(engine.memberId());
-        var cause = view.clusterId() == engine.clusterId()
+        var self = "member " + MemberId.text(state.memberId());
+        var cause = view.clusterId() == state.clusterId()
                 ? self + " is not a member of cluster " + MemberId.text(view.clusterId()) + " any more"
-                : self + " belongs to cluster " + MemberId.text(engine.clusterId()) + ", but its peers run cluster "
+                : self + " belongs to cluster " + MemberId.text(state.clusterId()) + ", but its peers run cluster "
                         + MemberId.text(view.clusterId()) + " (cluster ID mismatch)";
         var listed = view.members().stream()
                 .filter(member -> !Collections.disjoint(member.peerUrls(), config.peerUrls()))

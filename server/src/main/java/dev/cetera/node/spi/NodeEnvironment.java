@@ -33,7 +33,7 @@ public final class NodeEnvironment implements Cloneable {
     private CatchUpProgress catchUp;
     private Executor reading = Runnable::run;
     private int rebuildThreads = 1;
-    private Runnable continueSoon = () -> {};
+    private Executor continueSoon = _ -> {};
     private Runnable beforePublished = () -> {};
     private Runnable published = () -> {};
     private Runnable removed = () -> {};
@@ -134,8 +134,8 @@ public final class NodeEnvironment implements Cloneable {
         return with(other -> other.rebuildThreads = threads);
     }
 
-    /// Sets the hook that schedules the next [dev.cetera.node.engine.Engine#compactMore] after a pause.
-    public NodeEnvironment withContinueSoon(Runnable asked) {
+    /// Sets the executor that runs the next step of a compaction after a pause.
+    public NodeEnvironment withContinueSoon(Executor asked) {
         return with(other -> other.continueSoon = asked);
     }
 
@@ -219,7 +219,7 @@ public final class NodeEnvironment implements Cloneable {
         return rebuildThreads;
     }
 
-    public Runnable continueSoon() {
+    public Executor continueSoon() {
         return continueSoon;
     }
 

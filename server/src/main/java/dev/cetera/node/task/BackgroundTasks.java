@@ -1,5 +1,6 @@
 package dev.cetera.node.task;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Membership;
 import dev.cetera.config.FeatureGate;
@@ -39,6 +40,7 @@ public final class BackgroundTasks {
     private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(MAX_TOKEN_WAITERS);
     private final LeaseCheckpointer leaseCheckpointer;
     private final TimeSource time;
+    private final Supplier<Status> status;
     private final LeaseExpiry leaseExpiry;
     private final V2KeyExpiry v2KeyExpiry;
     private final AttributePublisher attributePublisher;
@@ -58,6 +60,7 @@ public final class BackgroundTasks {
             ReleaseUpgrader.Reports reports,
             NodeEnvironment around) {
         this.time = around.time();
+        this.status = status;
         this.leaseCheckpointer = new LeaseCheckpointer(
                 machine.leases(),
                 proposer,
@@ -100,10 +103,6 @@ public final class BackgroundTasks {
         this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
     }
 
-    public LeaseRenewer keepAlives() {
-        return leaseRenewer;
-    }
-
     public LeaderForwarder leaderForwarder() {
         return leaderForwarder;
     }
@@ -124,14 +123,36 @@ public final class BackgroundTasks {
         return leaseRouter;
     }
 
-    /// Returns the waiters for peer requests.
-    public AppliedIndexWaiters catchingUp() {
-        return appliedIndexWaiters;
+    /// See [dev.cetera.node.PeerRequestHandler#caughtUp].
+    public void caughtUp(Callback<Long> callback) {
+        appliedIndexWaiters.await(status.get().commit(), time.nanos(), callback);
     }
 
-    /// Returns the waiters for tokens whose index is not yet applied.
-    public AppliedIndexWaiters tokens() {
-        return tokens;
+    /// Completes once this member has applied the index in a client's token.
+    ///
+    /// @param callback fails with `TIMED_OUT` after one second
+    public void whenApplied(long index, Callback<Long> callback) {
+        tokens.await(index, time.nanos(), callback);
+    }
+
+    /// See [dev.cetera.node.PeerRequestHandler#renewAsPrimary].
+    public void renewAsPrimary(long lease, Callback<Long> callback) {
+        leaseRenewer.renew(lease, new Callback<>() {
+            @Override
+            public void done(Long ttlSeconds) {
+                callback.done(ttlSeconds);
+            }
+
+            @Override
+            public void refused(Refusal refusal) {
+                if (refusal == Refusal.NOT_LEADER) {
+                    // A new leader becomes the lease primary only after it has applied all committed entries.
+                    caughtUp(Callback.onTheWayTo(callback, _ -> leaseRenewer.renew(lease, callback)));
+                } else {
+                    callback.refused(refusal);
+                }
+            }
+        });
     }
 
     /// Runs the tasks that are due on every tick.

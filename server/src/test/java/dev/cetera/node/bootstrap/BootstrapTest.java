@@ -178,12 +178,12 @@ class BootstrapTest {
         long member;
         long cluster;
         try (var first = SteppedEngine.started(disk)) {
-            member = first.engine.memberId();
-            cluster = first.engine.clusterId();
+            member = first.engine.state().memberId();
+            cluster = first.engine.state().clusterId();
         }
         try (var again = SteppedEngine.started(disk, Settings.DEFAULTS.withToken("other"))) {
-            assertThat(again.engine.memberId()).isEqualTo(member);
-            assertThat(again.engine.clusterId()).isEqualTo(cluster);
+            assertThat(again.engine.state().memberId()).isEqualTo(member);
+            assertThat(again.engine.state().clusterId()).isEqualTo(cluster);
         }
     }
 
@@ -270,7 +270,7 @@ class BootstrapTest {
             backend.commit();
         }
         try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
-            assertThat(member.engine.status().lastIndex()).isEqualTo(last);
+            assertThat(member.engine.state().status().lastIndex()).isEqualTo(last);
         }
     }
 
@@ -516,7 +516,7 @@ class BootstrapTest {
             backend.commit();
         }
         try (var member = new SteppedEngine(disk, SNAPPING)) {
-            assertThat(member.engine.status().lastIndex()).isEqualTo(meta.index());
+            assertThat(member.engine.state().status().lastIndex()).isEqualTo(meta.index());
         }
     }
 

@@ -33,7 +33,7 @@ class ApplyBackpressureTest {
         for (int i = 0; i < PREFIXES * KEYS_PER_PREFIX; i++) {
             cluster.leader().put(i / KEYS_PER_PREFIX + "/" + i, "value");
             cluster.settle();
-            cluster.all.values().forEach(member -> member.engine().commit());
+            cluster.all.values().forEach(member -> member.engine().timers().commit());
             cluster.settle();
         }
     }
@@ -107,9 +107,9 @@ class ApplyBackpressureTest {
         start(5_000);
         var leader = cluster.leader();
         leader.engine().machine().onSpill(_ -> {
-            leader.engine().sweep();
+            leader.engine().timers().sweep();
             cluster.time.skip(seconds * 1_000L);
-            leader.engine().sweep();
+            leader.engine().timers().sweep();
         });
         leader.propose(delete("0", "a"));
         cluster.pass(1_000);

@@ -48,7 +48,7 @@ class BackpressureTest {
 
     private void commit() throws Exception {
         cluster.settle();
-        cluster.all.values().forEach(member -> member.engine().commit());
+        cluster.all.values().forEach(member -> member.engine().timers().commit());
         cluster.settle();
     }
 
@@ -96,7 +96,7 @@ class BackpressureTest {
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                         .setAlarm(AlarmType.NOSPACE)
-                        .setMemberID(leader.engine().memberId())));
+                        .setMemberID(leader.engine().state().memberId())));
         cluster.settle();
 
         assertThat(raised.values).hasSize(1);

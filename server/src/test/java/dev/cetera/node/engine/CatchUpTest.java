@@ -55,7 +55,7 @@ class CatchUpTest {
 
     private void purge() throws Exception {
         cluster.pass(500);
-        running().forEach(one -> one.engine().purge());
+        running().forEach(one -> one.engine().timers().purge());
         cluster.pass(200);
     }
 
@@ -71,7 +71,7 @@ class CatchUpTest {
     }
 
     private static long entriesInMemory(One one) {
-        return one.engine().status().lastIndex() - one.engine().firstIndexInMemory() + 1;
+        return one.engine().state().status().lastIndex() - one.engine().state().firstIndexInMemory() + 1;
     }
 
     private void assertCatchesUp(One behind, int snapshots) throws Exception {
@@ -163,7 +163,7 @@ class CatchUpTest {
         var leader = cluster.leader();
         leader.disk.limitCapacity(100 << 20);
         cluster.pass(1_000);
-        leader.engine().commit();
+        leader.engine().timers().commit();
         cluster.settle();
         assertThat(segments(leader)).hasSize(5);
     }
@@ -232,7 +232,7 @@ class CatchUpTest {
             return messages;
         };
         cluster.pass(500);
-        leader.engine().unreachable(behind.id());
+        leader.engine().receiver().unreachable(behind.id());
         cluster.pass(500);
         cluster.weather = messages -> {
             if (messages.getFirst() instanceof Message.Append append
@@ -250,8 +250,8 @@ class CatchUpTest {
         var busy = start(PLENTY);
         busy.stuck.add(Stage.APPLY);
         write(300);
-        assertThat(busy.engine().status().lastIndex())
-                .isEqualTo(cluster.leader().engine().status().lastIndex());
+        assertThat(busy.engine().state().status().lastIndex())
+                .isEqualTo(cluster.leader().engine().state().status().lastIndex());
         assertThat(entriesInMemory(busy)).isLessThan(12);
         busy.stuck.clear();
         cluster.settle();
@@ -289,13 +289,13 @@ class CatchUpTest {
         var busy = start(PLENTY);
         busy.stuck.add(Stage.APPLY);
         write(100);
-        long term = busy.engine().status().term();
+        long term = busy.engine().state().status().term();
         cluster.cutOff(busy);
         cluster.pass(3_500);
-        assertThat(busy.engine().status().leader()).isNotZero();
-        assertThat(busy.engine().status().term()).isEqualTo(term);
+        assertThat(busy.engine().state().status().leader()).isNotZero();
+        assertThat(busy.engine().state().status().term()).isEqualTo(term);
         cluster.pass(2_000);
-        assertThat(busy.engine().status().leader()).isZero();
+        assertThat(busy.engine().state().status().leader()).isZero();
     }
 
     @Test

@@ -33,10 +33,11 @@ class EngineTest {
         try (var member = SteppedEngine.started(disk)) {
             assertThat(member.published).isEqualTo(1);
             var members = member.engine.machine().members().now();
-            assertThat(members.ids()).containsExactly(member.engine.memberId());
+            assertThat(members.ids()).containsExactly(member.engine.state().memberId());
             assertThat(members.members().getFirst().name()).isEqualTo("one");
             assertThat(members.version()).hasToString("3.3.0");
-            assertThat(member.engine.status().leader()).isEqualTo(member.engine.memberId());
+            assertThat(member.engine.state().status().leader())
+                    .isEqualTo(member.engine.state().memberId());
         }
     }
 
@@ -80,13 +81,13 @@ class EngineTest {
         try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
             var put = member.put("a", "1");
             var read = new Kept<Long>();
-            member.engine.linearize(read);
+            member.engine.consensus().linearize(read);
             member.engine.turn(Stage.RAFT);
             assertThat(put.isOpen()).isTrue();
             assertThat(read.isOpen()).isTrue();
 
             member.pass(7_001);
-            member.engine.sweep();
+            member.engine.timers().sweep();
             assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT);
             assertThat(read.refusals).containsExactly(Refusal.TIMED_OUT);
 
@@ -99,8 +100,8 @@ class EngineTest {
     void readsOfALoneLeaderAreAnsweredAtOnce() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             var read = new Kept<Long>();
-            member.engine.linearize(read);
-            assertThat(read.values).containsExactly(member.engine.appliedIndex());
+            member.engine.consensus().linearize(read);
+            assertThat(read.values).containsExactly(member.engine.state().appliedIndex());
         }
     }
 
@@ -117,7 +118,7 @@ class EngineTest {
                     .isPositive();
             try (var _ = member.engine.machine().backend().snapshot()) {
                 assertThat(member.engine.outstanding().transactions()).isEqualTo(1);
-                member.engine.commit();
+                member.engine.timers().commit();
                 member.settle();
                 assertThat(member.engine.outstanding().transactions())
                         .as("a view of the file before the commit")
@@ -161,12 +162,14 @@ class EngineTest {
             assertThat(member.engine.machine().alarms().raised(AlarmType.NOSPACE))
                     .isTrue();
 
-            long applied = member.engine.appliedIndex();
+            long applied = member.engine.state().appliedIndex();
             assertThat(member.put("a", "x".repeat(50_000)).refusals)
                     .as("at once, the alarm is known")
                     .containsExactly(Refusal.NO_SPACE);
             member.settle();
-            assertThat(member.engine.appliedIndex()).as("and raised only once").isEqualTo(applied);
+            assertThat(member.engine.state().appliedIndex())
+                    .as("and raised only once")
+                    .isEqualTo(applied);
 
             var small = member.put("a", "x");
             member.settle();
@@ -212,10 +215,10 @@ class EngineTest {
         try (var member = SteppedEngine.started(disk)) {
             var answer = member.put("a", "1");
             member.pass(6_999);
-            member.engine.sweep();
+            member.engine.timers().sweep();
             assertThat(answer.isOpen()).isTrue();
             member.pass(1);
-            member.engine.sweep();
+            member.engine.timers().sweep();
             assertThat(answer.refusals).containsExactly(Refusal.TIMED_OUT);
 
             member.settle();
@@ -234,15 +237,15 @@ class EngineTest {
             member.settle();
             var early = new Kept<Long>();
             member.pass(4_000);
-            member.engine.leaseRouter().renew(7, early);
+            member.engine.tasks().leaseKeeper().renew(7, early);
             assertThat(early.values).containsExactly(5L);
 
             member.pass(5_001);
             var late = new Kept<Long>();
-            member.engine.leaseRouter().renew(7, late);
+            member.engine.tasks().leaseKeeper().renew(7, late);
             assertThat(late.isOpen()).isTrue();
-            member.engine.sweep();
-            member.engine.sweep();
+            member.engine.timers().sweep();
+            member.engine.timers().sweep();
             assertThat(late.isOpen()).isTrue();
             member.settle();
 
@@ -252,7 +255,7 @@ class EngineTest {
                     .as("revoked once")
                     .isEqualTo(3);
             var unknown = new Kept<Long>();
-            member.engine.leaseRouter().renew(7, unknown);
+            member.engine.tasks().leaseKeeper().renew(7, unknown);
             assertThat(unknown.values).containsExactly(0L);
         }
     }
@@ -264,9 +267,9 @@ class EngineTest {
             member.settle();
             member.pass(5_001);
             var late = new Kept<Long>();
-            member.engine.leaseRouter().renew(7, late);
+            member.engine.tasks().leaseKeeper().renew(7, late);
             member.pass(7_000);
-            member.engine.sweep();
+            member.engine.timers().sweep();
             assertThat(late.refusals).containsExactly(Refusal.TIMED_OUT);
         }
     }
@@ -285,7 +288,7 @@ class EngineTest {
                 member.engine.turn(Stage.APPLY);
             }
             member.pass(60_000);
-            member.engine.sweep();
+            member.engine.timers().sweep();
             assertThat(answer.isOpen()).isTrue();
             member.engine.turn(Stage.BOLT);
             member.settle();
@@ -301,16 +304,16 @@ class EngineTest {
         member.settle();
         member.pass(5_001);
         var keepAlive = new Kept<Long>();
-        member.engine.leaseRouter().renew(7, keepAlive);
+        member.engine.tasks().leaseKeeper().renew(7, keepAlive);
         var put = member.put("a", "1");
 
-        member.engine.refuseAll();
+        member.engine.shutdown().rejectRequests();
 
         assertThat(put.refusals).containsExactly(Refusal.STOPPED);
         assertThat(keepAlive.refusals).containsExactly(Refusal.STOPPED);
         assertThat(member.put("a", "2").refusals).containsExactly(Refusal.STOPPED);
         var read = new Kept<Long>();
-        member.engine.linearize(read);
+        member.engine.consensus().linearize(read);
         assertThat(read.refusals).containsExactly(Refusal.STOPPED);
         member.engine.close();
     }
@@ -324,17 +327,19 @@ class EngineTest {
             member.propose(SteppedEngine.put("key" + i % 10, "value" + i, i % 2 == 0 ? 7 : 0));
             member.settle();
             member.pass(100);
-            member.engine.commit();
+            member.engine.timers().commit();
         }
-        member.engine.purge();
+        member.engine.timers().purge();
         member.settle();
         assertThat(disk.list(SteppedEngine.SNAP).stream().filter(name -> name.endsWith(".snap")))
                 .hasSizeBetween(2, 5);
 
         var after = disk.crash();
         try (var again = new SteppedEngine(after, settings)) {
-            assertThat(again.engine.appliedIndex()).as("from the snapshot").isGreaterThan(80);
-            again.engine.tick();
+            assertThat(again.engine.state().appliedIndex())
+                    .as("from the snapshot")
+                    .isGreaterThan(80);
+            again.engine.timers().tick();
             again.settle();
             assertThat(again.get("key9")).isEqualTo("value99");
             assertThat(again.engine.machine().store().view().revision()).isEqualTo(101);
@@ -355,11 +360,11 @@ class EngineTest {
             }
             int before = disk.list(SteppedEngine.SNAP).size();
             disk.failAt(disk.operations() + 1, Fault.IO_ERROR);
-            member.engine.purge();
+            member.engine.timers().purge();
             member.settle();
             assertThat(disk.list(SteppedEngine.SNAP)).hasSize(before);
 
-            member.engine.purge();
+            member.engine.timers().purge();
             member.settle();
             assertThat(disk.list(SteppedEngine.SNAP)).hasSizeLessThan(before);
         }
@@ -376,7 +381,7 @@ class EngineTest {
         disk.failAt(disk.operations() + 2, Fault.IO_ERROR); // the write, then the sync
 
         assertThatThrownBy(() -> member.engine.turn(Stage.WAL)).isInstanceOf(IOException.class);
-        member.engine.fail(new IOException("sync"));
+        member.engine.shutdown().fail(new IOException("sync"));
         member.settle();
 
         assertThat(answer.values).isEmpty();
@@ -415,8 +420,8 @@ class EngineTest {
         member.engine.turn(Stage.WAL);
         member.engine.turn(Stage.RAFT);
 
-        member.engine.fail(new IOException("first"));
-        member.engine.fail(new IOException("second"));
+        member.engine.shutdown().fail(new IOException("first"));
+        member.engine.shutdown().fail(new IOException("second"));
         member.engine.turn(Stage.APPLY);
 
         assertThat(member.fatal).singleElement().hasToString("java.io.IOException: first");
@@ -430,18 +435,18 @@ class EngineTest {
     @Test
     void aFullDiskDelaysTheBackendAndLosesNothing() throws Exception {
         var member = SteppedEngine.started(disk);
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
         var answer = member.put("a", "1");
         member.settle();
         disk.failAt(disk.operations() + 1, Fault.NO_SPACE);
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
         assertThat(member.fatal).isEmpty();
         assertThat(answer.values).hasSize(1);
 
         member.pass(1_000);
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
         var backend = member.engine.machine().backend();
         assertThat(backend.committedIndex()).isEqualTo(backend.consistentIndex());
@@ -452,9 +457,15 @@ class EngineTest {
         try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
             var put = member.put("key", "value");
             member.pass(8_000);
-            member.engine.sweep();
+            member.engine.timers().sweep();
             assertThat(put.refusals).hasSize(1);
-            assertThat(member.engine.metrics().server.proposalsFailed.value()).isEqualTo(1);
+            assertThat(member.engine
+                            .environment()
+                            .metrics()
+                            .server
+                            .proposalsFailed
+                            .value())
+                    .isEqualTo(1);
         }
     }
 
@@ -464,7 +475,7 @@ class EngineTest {
         try (var member = new SteppedEngine(
                         disk, settings, _ -> {}, around -> around.withWalOptions(new WalOptions(16 << 20)));
                 var log = new LogLines("etcdserver")) {
-            member.engine.tick();
+            member.engine.timers().tick();
             member.settle();
             disk.limitCapacity(disk.usedBytes());
             for (int i = 0; i <= 10_000; i++) {
@@ -482,11 +493,11 @@ class EngineTest {
             disk.limitCapacity(Long.MAX_VALUE);
             var backend = member.engine.machine().backend();
             long before = backend.committedIndex();
-            member.engine.commit();
+            member.engine.timers().commit();
             member.settle();
             assertThat(backend.committedIndex()).as("it rests").isEqualTo(before);
             member.pass(1_000);
-            member.engine.commit();
+            member.engine.timers().commit();
             member.settle();
             assertThat(backend.committedIndex()).isEqualTo(backend.consistentIndex());
         }
@@ -497,7 +508,7 @@ class EngineTest {
         try (var member = new SteppedEngine(
                         disk, Settings.DEFAULTS, _ -> {}, around -> around.withWalOptions(new WalOptions(16 << 20)));
                 var log = new LogLines("etcdserver")) {
-            member.engine.tick();
+            member.engine.timers().tick();
             member.settle();
             commit(member);
             var backend = member.engine.machine().backend();
@@ -558,7 +569,7 @@ class EngineTest {
     }
 
     private static void commit(SteppedEngine member) throws Exception {
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
     }
 
@@ -576,7 +587,7 @@ class EngineTest {
                 _ -> {},
                 around -> around.withWalOptions(new WalOptions(16 << 20))
                         .withLogLimits(LogLimits.DEFAULTS.withPendingBytes(1_000_000)))) {
-            member.engine.tick();
+            member.engine.timers().tick();
             member.settle();
             disk.limitCapacity(disk.usedBytes());
             for (int i = 0; i < 10; i++) {
@@ -588,7 +599,7 @@ class EngineTest {
 
             disk.limitCapacity(Long.MAX_VALUE);
             member.pass(1_000);
-            member.engine.commit();
+            member.engine.timers().commit();
             member.settle();
             var after = member.put("key", "x");
             member.settle();
@@ -599,21 +610,21 @@ class EngineTest {
     @Test
     void aCompactionRestsOnAFullDiskToo() throws Exception {
         try (var member = new SteppedEngine(
-                        disk, Settings.DEFAULTS, _ -> {}, around -> around.withContinueSoon(() -> {}));
+                        disk, Settings.DEFAULTS, _ -> {}, around -> around.withContinueSoon(_ -> {}));
                 var log = new LogLines("etcdserver")) {
-            member.engine.tick();
+            member.engine.timers().tick();
             member.settle();
             member.put("key", "x".repeat(100_000));
             member.compact(2);
             member.settle();
             disk.limitCapacity(disk.usedBytes());
             long before = disk.operations();
-            member.engine.compactMore();
+            member.engine.timers().continueCompaction();
             member.settle();
             long once = disk.operations();
             assertThat(once).isGreaterThan(before);
             for (int i = 0; i < 50; i++) {
-                member.engine.compactMore();
+                member.engine.timers().continueCompaction();
                 member.settle();
             }
             assertThat(disk.operations()).isEqualTo(once);
@@ -623,7 +634,7 @@ class EngineTest {
 
             disk.limitCapacity(Long.MAX_VALUE);
             member.pass(1_000);
-            member.engine.compactMore();
+            member.engine.timers().continueCompaction();
             member.settle();
             var backend = member.engine.machine().backend();
             assertThat(backend.committedIndex()).isEqualTo(backend.consistentIndex());
@@ -636,7 +647,7 @@ class EngineTest {
             member.put("key", "1");
             member.settle();
             assertThat(member.engine.machine().store().remembered()).isEqualTo(1);
-            member.engine.commit();
+            member.engine.timers().commit();
             member.settle();
             assertThat(member.engine.machine().store().remembered()).isZero();
         }

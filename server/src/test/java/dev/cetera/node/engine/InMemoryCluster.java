@@ -136,7 +136,7 @@ public final class InMemoryCluster implements AutoCloseable {
                             .withLogLimits(logLimits)
                             .withSizes(sizes)
                             .withTokens(new SimpleTokenProvider(Long.MAX_VALUE / 4, time::nanos, new Random(1)))
-                            .withContinueSoon(() -> compactionDue = true)
+                            .withContinueSoon(_ -> compactionDue = true)
                             .withPublished(() -> published++)
                             .withRemoved(() -> removed++));
             published = 0;
@@ -149,17 +149,17 @@ public final class InMemoryCluster implements AutoCloseable {
 
         /// Stops cleanly.
         public void stop() throws IOException {
-            engine().refuseAll();
+            engine().shutdown().rejectRequests();
             engine().close();
             engine = null;
         }
 
         public long id() {
-            return engine().memberId();
+            return engine().state().memberId();
         }
 
         public boolean leads() {
-            return engine != null && engine.status().role() == Role.LEADER;
+            return engine != null && engine.state().status().role() == Role.LEADER;
         }
 
         public Kept<Outcome<?>> put(String key, String value) {
@@ -174,7 +174,7 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public Kept<Long> linearize() {
             var kept = new Kept<Long>();
-            engine().linearize(kept);
+            engine().consensus().linearize(kept);
             return kept;
         }
 
@@ -209,7 +209,7 @@ public final class InMemoryCluster implements AutoCloseable {
             }
             if (compactionDue && !compactionsHeld) {
                 compactionDue = false;
-                engine.compactMore();
+                engine.timers().continueCompaction();
                 moved = true;
             }
             return moved;
@@ -389,7 +389,7 @@ public final class InMemoryCluster implements AutoCloseable {
 
     private @Nullable One byId(long id) {
         for (var one : all.values()) {
-            if (one.engine != null && one.engine.memberId() == id) {
+            if (one.engine != null && one.engine.state().memberId() == id) {
                 return one;
             }
         }
@@ -404,7 +404,7 @@ public final class InMemoryCluster implements AutoCloseable {
     public One leader() {
         return leaders().stream()
                 .max(java.util.Comparator.comparingLong(
-                        one -> one.engine().status().term()))
+                        one -> one.engine().state().status().term()))
                 .orElseThrow(() -> new AssertionError("nobody leads"));
     }
 
@@ -447,9 +447,9 @@ public final class InMemoryCluster implements AutoCloseable {
             time.nanos += 100_000_000;
             for (var one : all.values()) {
                 if (one.engine != null && !one.paused) {
-                    one.engine.tick();
+                    one.engine.timers().tick();
                     if ((time.nanos / 100_000_000) % 5 == 0) {
-                        one.engine.sweep();
+                        one.engine.timers().sweep();
                     }
                 }
             }
@@ -492,13 +492,13 @@ public final class InMemoryCluster implements AutoCloseable {
             }
         }
         if (sent.from().engine != null) {
-            sent.from().engine().snapshotDelivered(message.to(), arrived);
+            sent.from().engine().receiver().snapshotDelivered(message.to(), arrived);
         }
     }
 
     static void receive(Engine engine, dev.cetera.raft.Message.InstallSnapshot message, SnapshotSource database)
             throws IOException {
-        try (var inlet = engine.receiveSnapshot(message)) {
+        try (var inlet = engine.receiver().receiveSnapshot(message)) {
             var piece = java.nio.ByteBuffer.allocate(10_000);
             while (database.read(piece) > 0) {
                 inlet.write(piece.flip());
@@ -528,9 +528,9 @@ public final class InMemoryCluster implements AutoCloseable {
             for (var message : weather.apply(List.of(sent.message()))) {
                 var to = byId(message.to());
                 if (to != null && passes.test(new Way(sent.from(), to))) {
-                    boolean _ = to.engine().receive(message);
+                    boolean _ = to.engine().receiver().receive(message);
                 } else if (sent.from().engine != null) {
-                    sent.from().engine().unreachable(message.to());
+                    sent.from().engine().receiver().unreachable(message.to());
                 }
             }
         }
@@ -550,7 +550,7 @@ public final class InMemoryCluster implements AutoCloseable {
                 return silence ? new CompletableFuture<>() : nobody();
             }
             if (reportsTruly) {
-                var own = one.engine().versions();
+                var own = one.engine().state().versions();
                 var fixed = fixedReleases.get(member.id());
                 return CompletableFuture.completedFuture(
                         fixed != null ? new Versions(fixed, own.cluster()) : own.withProgram(program));
@@ -564,7 +564,7 @@ public final class InMemoryCluster implements AutoCloseable {
             var one = reachable(member);
             return one == null
                     ? nobody()
-                    : CompletableFuture.completedFuture(one.engine().progress());
+                    : CompletableFuture.completedFuture(one.engine().state().progress());
         }
 
         @Override
@@ -572,7 +572,8 @@ public final class InMemoryCluster implements AutoCloseable {
             for (var one : all.values()) {
                 if (one.engine != null && one.peerUrl.equals(peerUrl)) {
                     return CompletableFuture.completedFuture(new ClusterView(
-                            one.engine().clusterId(), one.engine().membership().members()));
+                            one.engine().state().clusterId(),
+                            one.engine().state().membership().members()));
                 }
             }
             return nobody();
@@ -586,7 +587,7 @@ public final class InMemoryCluster implements AutoCloseable {
                 return nobody();
             }
             var renewed = new CompletableFuture<Long>();
-            one.engine().renewAsPrimary(lease, Told.by(renewed::complete, renewed));
+            one.engine().tasks().renewAsPrimary(lease, Told.by(renewed::complete, renewed));
             return renewed;
         }
 
@@ -599,7 +600,8 @@ public final class InMemoryCluster implements AutoCloseable {
                     ? nobody()
                     : answered(
                             one,
-                            callback -> callback.done(one.engine().leaseRouter().timeToLiveHere(request)));
+                            callback -> callback.done(
+                                    one.engine().tasks().leaseKeeper().timeToLiveHere(request)));
         }
 
         @Override
@@ -622,7 +624,7 @@ public final class InMemoryCluster implements AutoCloseable {
         private <T> CompletableFuture<T> answered(One one, Consumer<Callback<T>> asked) {
             var future = new CompletableFuture<T>();
             var answer = Told.by(future::complete, future);
-            one.engine().caughtUp(Told.by(_ -> asked.accept(answer), future));
+            one.engine().tasks().caughtUp(Told.by(_ -> asked.accept(answer), future));
             return future;
         }
 

@@ -27,10 +27,10 @@ class LeadershipTest {
             cluster.pass(100);
             for (var one : cluster.all.values()) {
                 assertThat(one.get("key")).isEqualTo("value");
-                assertThat(one.engine().membership().members())
+                assertThat(one.engine().state().membership().members())
                         .extracting(dev.cetera.cluster.Member::name)
                         .containsExactlyInAnyOrder("a", "b", "c");
-                assertThat(one.engine().membership().version()).hasToString("3.3.0");
+                assertThat(one.engine().state().membership().version()).hasToString("3.3.0");
                 assertThat(one.published).isEqualTo(1);
             }
         }
@@ -54,11 +54,11 @@ class LeadershipTest {
             cluster.one("a").start();
             cluster.one("b").start();
             cluster.untilLed();
-            assertThat(cluster.leader().engine().membership().version()).hasToString("3.0.0");
+            assertThat(cluster.leader().engine().state().membership().version()).hasToString("3.0.0");
             cluster.one("c").start();
             cluster.untilLed();
             cluster.settle();
-            assertThat(cluster.one("c").engine().membership().version()).hasToString("3.3.0");
+            assertThat(cluster.one("c").engine().state().membership().version()).hasToString("3.3.0");
         }
     }
 
@@ -80,7 +80,7 @@ class LeadershipTest {
 
             old.start();
             cluster.untilLed();
-            assertThat(old.engine().status().role()).isEqualTo(Role.FOLLOWER);
+            assertThat(old.engine().state().status().role()).isEqualTo(Role.FOLLOWER);
             assertThat(old.get("other")).isEqualTo("value");
         }
     }
@@ -162,12 +162,12 @@ class LeadershipTest {
             cluster.untilLed();
             var hung = cluster.follower();
             hung.stuck.add(Engine.Stage.WAL);
-            long before = hung.engine().status().lastIndex();
+            long before = hung.engine().state().status().lastIndex();
             for (int i = 1; i <= 100; i++) {
                 cluster.leader().put("key", "x".repeat(1_000) + i);
                 cluster.pass(100);
             }
-            assertThat(hung.engine().status().lastIndex() - before).isBetween(5L, 15L);
+            assertThat(hung.engine().state().status().lastIndex() - before).isBetween(5L, 15L);
 
             hung.stuck.clear();
             cluster.pass(1_000);
@@ -214,7 +214,7 @@ class LeadershipTest {
                 full.put("key", "x".repeat(1_000));
                 commitAndPass(cluster, 100);
             }
-            assertThat(full.engine().status().role()).isEqualTo(Role.FOLLOWER);
+            assertThat(full.engine().state().status().role()).isEqualTo(Role.FOLLOWER);
             var put = cluster.leader().put("key", "value");
             commitAndPass(cluster, 100);
             assertThat(put.values).hasSize(1);
@@ -331,7 +331,7 @@ class LeadershipTest {
         for (long passed = 0; passed < millis; passed += 100) {
             for (var one : cluster.all.values()) {
                 if (one.engine != null) {
-                    one.engine.commit();
+                    one.engine.timers().commit();
                 }
             }
             cluster.pass(100);
@@ -342,13 +342,13 @@ class LeadershipTest {
     void ticksThatPileUpWhileTheLoopIsBusyCountOnce() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            long term = follower.engine().status().term();
+            long term = follower.engine().state().status().term();
             for (int i = 0; i < 200; i++) {
-                follower.engine().tick();
+                follower.engine().timers().tick();
             }
             cluster.settle();
-            assertThat(follower.engine().status().term()).isEqualTo(term);
-            assertThat(follower.engine().status().leader())
+            assertThat(follower.engine().state().status().term()).isEqualTo(term);
+            assertThat(follower.engine().state().status().leader())
                     .isEqualTo(cluster.leader().id());
         }
     }
@@ -358,13 +358,13 @@ class LeadershipTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
-            long term = leader.engine().status().term();
+            long term = leader.engine().state().status().term();
             follower.paused = true;
             cluster.pass(10_000);
             follower.paused = false;
             cluster.pass(1_000);
             assertThat(leader.leads()).isTrue();
-            assertThat(leader.engine().status().term()).isEqualTo(term);
+            assertThat(leader.engine().state().status().term()).isEqualTo(term);
         }
     }
 
@@ -373,7 +373,7 @@ class LeadershipTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
-            long term = leader.engine().status().term();
+            long term = leader.engine().state().status().term();
             follower.kill();
             cluster.pass(1_000);
             follower.start();
@@ -382,7 +382,7 @@ class LeadershipTest {
             cluster.heal();
             cluster.pass(5_000);
             assertThat(leader.leads()).isTrue();
-            assertThat(leader.engine().status().term()).isEqualTo(term);
+            assertThat(leader.engine().state().status().term()).isEqualTo(term);
         }
     }
 
@@ -390,14 +390,14 @@ class LeadershipTest {
     void aStartingMemberThatCanSendButNotYetReceiveDoesNotDisturbTheLeader() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            long term = cluster.leader().engine().status().term();
+            long term = cluster.leader().engine().state().status().term();
             follower.kill();
             follower.start();
             cluster.passOnly(way -> way.to() != follower);
             cluster.pass(4_000);
             cluster.heal();
             cluster.pass(5_000);
-            assertThat(cluster.leader().engine().status().term()).isEqualTo(term);
+            assertThat(cluster.leader().engine().state().status().term()).isEqualTo(term);
         }
     }
 
@@ -415,7 +415,7 @@ class LeadershipTest {
             cluster.pass(3_000);
             var put = follower.put("key", "value");
             cluster.settle();
-            assertThat(follower.engine().status().leader()).isZero();
+            assertThat(follower.engine().state().status().leader()).isZero();
             assertThat(put.isOpen()).isTrue();
 
             cluster.heal();
@@ -470,7 +470,7 @@ class LeadershipTest {
             var put = new Kept<Long>();
             // Nothing is appended during a transfer, and the follower still forwards to the old leader.
             cluster.passOnly(way -> way.from() == follower && way.to() == leader);
-            leader.engine().transferLeader(follower.id(), put);
+            leader.engine().consensus().transferLeader(follower.id(), put);
             leader.engine().turn(Engine.Stage.RAFT);
             var passedOn = follower.put("key", "value");
             cluster.settle();
@@ -512,7 +512,7 @@ class LeadershipTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             for (var target : cluster.all.values()) {
                 var moved = new Kept<Long>();
-                cluster.leader().engine().transferLeader(target.id(), moved);
+                cluster.leader().engine().consensus().transferLeader(target.id(), moved);
                 cluster.settle();
                 assertThat(moved.values).containsExactly(target.id());
                 assertThat(target.leads()).isTrue();
@@ -524,7 +524,10 @@ class LeadershipTest {
     void onlyTheLeaderHandsOver() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var moved = new Kept<Long>();
-            cluster.follower().engine().transferLeader(cluster.follower().id(), moved);
+            cluster.follower()
+                    .engine()
+                    .consensus()
+                    .transferLeader(cluster.follower().id(), moved);
             assertThat(moved.refusals).containsExactly(Refusal.NOT_LEADER);
         }
     }
@@ -537,7 +540,7 @@ class LeadershipTest {
             long id = down.id();
             down.kill();
             var moved = new Kept<Long>();
-            leader.engine().transferLeader(id, moved);
+            leader.engine().consensus().transferLeader(id, moved);
             cluster.settle();
             var put = leader.put("key", "value");
             cluster.settle();
@@ -562,8 +565,8 @@ class LeadershipTest {
             cluster.cutOff(leader);
             var put = leader.put("key", "value");
             cluster.time.advance(7_000);
-            leader.engine().sweep();
-            assertThat(leader.engine().status().role()).isEqualTo(Role.LEADER);
+            leader.engine().timers().sweep();
+            assertThat(leader.engine().state().status().role()).isEqualTo(Role.LEADER);
             assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT_CONNECTION_LOST);
         }
     }
@@ -579,7 +582,7 @@ class LeadershipTest {
             for (int i = 0; !next.leads(); i++) {
                 assertThat(i).isLessThan(30);
                 if (i > 2) {
-                    next.engine().campaign();
+                    next.engine().consensus().campaign();
                 }
                 cluster.pass(100);
             }
@@ -610,14 +613,14 @@ class LeadershipTest {
                 assertThat(put.isOpen()).as("its leader may still commit it").isTrue();
                 cluster.weather = messages -> messages;
 
-                old.engine().transferLeader((proposerSucceeds ? proposer : third).id(), new Kept<>());
+                old.engine().consensus().transferLeader((proposerSucceeds ? proposer : third).id(), new Kept<>());
                 cluster.settle();
                 cluster.pass(200);
                 assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
                 assertThat(change.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
                 cluster.pass(8_000);
                 assertThat(cluster.leader().versionOf("key")).isZero();
-                assertThat(cluster.leader().engine().membership().ids()).hasSize(3);
+                assertThat(cluster.leader().engine().state().membership().ids()).hasSize(3);
             }
         }
     }
@@ -626,7 +629,7 @@ class LeadershipTest {
     void aProposalOfTheNewTermOutlivesThoseOfTheOldOne() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var old = cluster.leader();
-            old.engine().transferLeader(cluster.follower().id(), new Kept<>());
+            old.engine().consensus().transferLeader(cluster.follower().id(), new Kept<>());
             cluster.settle();
             cluster.leader().stuck.add(Engine.Stage.RAFT);
             var put = old.put("key", "value");
@@ -641,7 +644,7 @@ class LeadershipTest {
     void aProposalThatTheOldLeaderForwardsAfterItsTransferSucceeds() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var next = cluster.follower();
-            cluster.leader().engine().transferLeader(next.id(), new Kept<>());
+            cluster.leader().engine().consensus().transferLeader(next.id(), new Kept<>());
             var puts = cluster.all.values().stream()
                     .map(one -> one.put("key", "value"))
                     .toList();

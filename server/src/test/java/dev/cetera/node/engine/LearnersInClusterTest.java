@@ -73,11 +73,11 @@ class LearnersInClusterTest {
             var status = new Kept<StatusResponse>();
             learner.node().status(status);
             assertThat(status.values.getFirst().getIsLearner()).isTrue();
-            assertThat(cluster.leader().engine().membership().members()).allMatch(Member::started);
+            assertThat(cluster.leader().engine().state().membership().members()).allMatch(Member::started);
 
             assertThat(promote(cluster, cluster.leader(), learner.id()).values).hasSize(1);
             assertThat(learner.node().isLearner()).isFalse();
-            assertThat(learner.engine().confState().voters()).hasSize(2);
+            assertThat(learner.engine().state().confState().voters()).hasSize(2);
         }
     }
 
@@ -118,7 +118,8 @@ class LearnersInClusterTest {
             cluster.leader().node().memberUpdate(request.build(), updated);
             cluster.pass(200);
             assertThat(updated.values).hasSize(1);
-            assertThat(cluster.leader().engine().membership().isLearner(id)).isTrue();
+            assertThat(cluster.leader().engine().state().membership().isLearner(id))
+                    .isTrue();
 
             // As etcd proposes it.
             cluster.leader()
@@ -127,7 +128,8 @@ class LearnersInClusterTest {
                     .reconfigure(
                             requestId -> Members.update(requestId, id, List.of("http://d:2380")), Callback.ignoring());
             cluster.pass(200);
-            assertThat(cluster.leader().engine().membership().isLearner(id)).isEqualTo(!release.equals("3.4"));
+            assertThat(cluster.leader().engine().state().membership().isLearner(id))
+                    .isEqualTo(!release.equals("3.4"));
         }
     }
 
@@ -171,7 +173,7 @@ class LearnersInClusterTest {
             assertThat(moved.refusals).containsExactly(Refusal.BAD_TRANSFEREE);
             leader.stop();
             cluster.pass(5_000);
-            assertThat(learner.engine().status().role()).isEqualTo(Role.FOLLOWER);
+            assertThat(learner.engine().state().status().role()).isEqualTo(Role.FOLLOWER);
         }
     }
 
@@ -188,7 +190,9 @@ class LearnersInClusterTest {
             learner.start();
             cluster.untilLed();
             assertThat(learner.leads()).isTrue();
-            assertThat(learner.engine().membership().members()).singleElement().matches(self -> !self.learner());
+            assertThat(learner.engine().state().membership().members())
+                    .singleElement()
+                    .matches(self -> !self.learner());
             assertThat(learner.get("key")).isEqualTo("value");
         }
     }
@@ -205,7 +209,7 @@ class LearnersInClusterTest {
             one.start();
             cluster.untilLed();
 
-            assertThat(one.engine().confState().learners()).containsExactly(learner.getID());
+            assertThat(one.engine().state().confState().learners()).containsExactly(learner.getID());
         }
     }
 }

@@ -63,10 +63,10 @@ class LeasesInClusterTest {
             leader.propose(corrupt(AlarmAction.ACTIVATE));
             cluster.pass(1_000);
             assertThat(leader.engine().machine().alarms().list()).hasSize(1);
-            long applied = leader.engine().appliedIndex();
+            long applied = leader.engine().state().appliedIndex();
             cluster.pass(10_000);
             assertThat(has(leader, 7)).isTrue();
-            assertThat(leader.engine().appliedIndex()).isEqualTo(applied);
+            assertThat(leader.engine().state().appliedIndex()).isEqualTo(applied);
 
             leader.propose(corrupt(AlarmAction.DEACTIVATE));
             cluster.pass(1_000);
@@ -81,7 +81,7 @@ class LeasesInClusterTest {
             cluster.pass(4_000);
             var next = cluster.follower();
             var moved = new Kept<Long>();
-            cluster.leader().engine().transferLeader(next.id(), moved);
+            cluster.leader().engine().consensus().transferLeader(next.id(), moved);
             cluster.settle();
             assertThat(next.leads()).isTrue();
 
@@ -99,7 +99,9 @@ class LeasesInClusterTest {
             cluster.pass(3_000);
             var leader = cluster.leader();
             var empty = new Payload(EntryType.NORMAL, new byte[0]);
-            leader.engine().receive(new Propose(leader.id(), cluster.follower().id(), List.of(empty)));
+            leader.engine()
+                    .receiver()
+                    .receive(new Propose(leader.id(), cluster.follower().id(), List.of(empty)));
             cluster.pass(3_500);
             assertThat(has(leader, 7)).isFalse();
         }
@@ -111,7 +113,7 @@ class LeasesInClusterTest {
             grantTo(cluster, 7, 50, "key");
             var old = cluster.leader();
             var next = cluster.follower();
-            old.engine().transferLeader(next.id(), new Kept<>());
+            old.engine().consensus().transferLeader(next.id(), new Kept<>());
             cluster.settle();
             assertThat(old.engine().machine().leases().isPrimary()).isFalse();
             assertThat(next.engine().machine().leases().isPrimary()).isTrue();
@@ -128,7 +130,7 @@ class LeasesInClusterTest {
                 cluster.pass(1_000);
                 var next = cluster.leader();
                 if (next != old) {
-                    next.engine().leaseRouter().renew(7, new Kept<>());
+                    next.engine().tasks().leaseKeeper().renew(7, new Kept<>());
                 }
             }
             assertThat(has(cluster.leader(), 7)).isTrue();
@@ -137,9 +139,9 @@ class LeasesInClusterTest {
             old.paused = false;
             assertThat(old.leads()).isTrue();
             assertThat(old.engine().machine().leases().isPrimary()).isTrue();
-            old.engine().sweep();
+            old.engine().timers().sweep();
             cluster.pass(500);
-            old.engine().sweep();
+            old.engine().timers().sweep();
             cluster.pass(2_000);
 
             for (var one : cluster.all.values()) {
@@ -156,9 +158,9 @@ class LeasesInClusterTest {
             var old = cluster.leader();
             var next = cluster.follower();
             // It is asked for while this member leads, and comes to be proposed when it follows.
-            old.engine().transferLeader(next.id(), new Kept<>());
+            old.engine().consensus().transferLeader(next.id(), new Kept<>());
             cluster.time.advance(5_100);
-            old.engine().sweep();
+            old.engine().timers().sweep();
             cluster.settle();
             assertThat(next.leads()).isTrue();
             assertThat(has(next, 7)).isTrue();

@@ -61,7 +61,7 @@ class ReceivedSnapshotTest {
     }
 
     private void assertInstalled() throws IOException {
-        assertThat(member.engine.appliedIndex()).isGreaterThanOrEqualTo(scene.index());
+        assertThat(member.engine.state().appliedIndex()).isGreaterThanOrEqualTo(scene.index());
         assertThat(member.get("key59")).isEqualTo("value59");
         assertThat(member.fatal).isEmpty();
     }
@@ -109,15 +109,16 @@ class ReceivedSnapshotTest {
                 scene.message().from(),
                 scene.message().term(),
                 scene.message().snapshot());
-        assertThatThrownBy(() -> member.engine.receiveSnapshot(other)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(other))
+                .isInstanceOf(IOException.class);
     }
 
     @Test
     void onlySoManyArriveAtOnceAndOneThatIsGivenUpMakesRoom() throws Exception {
-        var first = member.engine.receiveSnapshot(scene.message());
-        var second = member.engine.receiveSnapshot(scene.message());
+        var first = member.engine.receiver().receiveSnapshot(scene.message());
+        var second = member.engine.receiver().receiveSnapshot(scene.message());
         assertThat(arrived()).hasSize(2);
-        assertThatThrownBy(() -> member.engine.receiveSnapshot(scene.message()))
+        assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(scene.message()))
                 .hasMessage("too many database snapshots at once");
         first.close();
         first.close();
@@ -183,8 +184,8 @@ class ReceivedSnapshotTest {
 
     @Test
     void twoOfTheSameAtOnceShareOneFile() throws Exception {
-        var first = member.engine.receiveSnapshot(scene.message());
-        var second = member.engine.receiveSnapshot(scene.message());
+        var first = member.engine.receiver().receiveSnapshot(scene.message());
+        var second = member.engine.receiver().receiveSnapshot(scene.message());
         for (var inlet : List.of(first, second)) {
             inlet.write(java.nio.ByteBuffer.wrap(scene.database()));
         }
@@ -225,7 +226,7 @@ class ReceivedSnapshotTest {
         assertThat(arrived()).hasSize(2);
         member.settle();
         assertInstalled();
-        assertThat(member.engine.appliedIndex()).isEqualTo(scene.index());
+        assertThat(member.engine.state().appliedIndex()).isEqualTo(scene.index());
         assertThat(arrived()).isEmpty();
     }
 
@@ -259,13 +260,13 @@ class ReceivedSnapshotTest {
         assertThat(member.get("after3")).isEqualTo("value");
         assertThat(backend.committedIndex()).isLessThanOrEqualTo(backend.consistentIndex());
         backend.commit();
-        assertThat(backend.committedIndex()).isEqualTo(member.engine.appliedIndex());
+        assertThat(backend.committedIndex()).isEqualTo(member.engine.state().appliedIndex());
     }
 
     @Test
     void whatWasAppliedButNotCommittedIsDroppedWithTheOldFile() throws Exception {
         var backend = member.engine.machine().backend();
-        long applied = member.engine.appliedIndex();
+        long applied = member.engine.state().appliedIndex();
         assertThat(backend.consistentIndex()).isEqualTo(applied);
         member.receive();
         member.settle();
@@ -281,7 +282,7 @@ class ReceivedSnapshotTest {
             turn(Stage.WAL);
             turn(Stage.APPLY);
         }
-        assertThat(member.engine.appliedIndex()).isLessThan(scene.index());
+        assertThat(member.engine.state().appliedIndex()).isLessThan(scene.index());
         member.receive();
         turn(Stage.RAFT);
         turn(Stage.WAL);
@@ -297,7 +298,7 @@ class ReceivedSnapshotTest {
         member.follow(3);
         member.settle();
         assertThat(member.get("after3")).isEqualTo("value");
-        member.engine.purge();
+        member.engine.timers().purge();
         member.settle();
         try (var again = new ScriptedFollower(scene, disk.kill())) {
             again.settle();
@@ -336,7 +337,8 @@ class ReceivedSnapshotTest {
         member.receive();
         member.settle();
         assertThat(member.told).hasSizeGreaterThan(told);
-        assertThat(member.told.getLast()).isEqualTo(scene.leader().engine().membership());
+        assertThat(member.told.getLast())
+                .isEqualTo(scene.leader().engine().state().membership());
     }
 
     // Cluster version and authentication

@@ -41,7 +41,7 @@ class ReconfigurationInClusterTest {
             cluster.pass(100);
             for (var one : cluster.all.values()) {
                 assertThat(one.told.getLast().member(77)).isNotNull();
-                assertThat(one.engine().confState().voters()).hasSize(4).contains(77L);
+                assertThat(one.engine().state().confState().voters()).hasSize(4).contains(77L);
             }
         }
     }
@@ -58,7 +58,7 @@ class ReconfigurationInClusterTest {
             assertThat(unknown.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.ID_NOT_FOUND));
             cluster.pass(100);
             for (var one : cluster.all.values()) {
-                assertThat(one.engine().confState().voters()).hasSize(3);
+                assertThat(one.engine().state().confState().voters()).hasSize(3);
                 assertThat(one.told).hasSameSizeAs(cluster.one("a").told);
             }
             var put = leader.put("key", "value");
@@ -82,7 +82,7 @@ class ReconfigurationInClusterTest {
             assertThat(gone.removed).isEqualTo(1);
             var message =
                     new dev.cetera.raft.Message.TimeoutNow(cluster.leader().id(), gone.id(), 99);
-            assertThat(cluster.leader().engine().receive(message)).isFalse();
+            assertThat(cluster.leader().engine().receiver().receive(message)).isFalse();
         }
     }
 
@@ -90,8 +90,8 @@ class ReconfigurationInClusterTest {
     void aRemovedMemberThatWasNotThereLearnsItFromTheOthersAndWhenItStartsAgainFromItsOwnLog() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var gone = cluster.follower();
-            gone.engine().removed();
-            gone.engine().removed();
+            gone.engine().receiver().removed();
+            gone.engine().receiver().removed();
             assertThat(gone.removed).isEqualTo(1);
 
             remove(cluster.leader(), gone.id());
@@ -138,7 +138,7 @@ class ReconfigurationInClusterTest {
     void whoGoesOnAloneAnswersNoReadBeforeItHasAppliedWhatTheOtherMayHaveAcknowledged() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b")) {
             var stays = cluster.leader();
-            long before = stays.engine().appliedIndex();
+            long before = stays.engine().state().appliedIndex();
             var reads = new ArrayList<Kept<Long>>();
             stays.meanwhile = () -> {
                 assertThatCode(() -> stays.engine().turn(Engine.Stage.RAFT)).doesNotThrowAnyException();
@@ -179,7 +179,7 @@ class ReconfigurationInClusterTest {
             cluster.heal();
             cluster.pass(3_000);
             assertThat(inTime.values).hasSize(1);
-            assertThat(cluster.leader().engine().membership().member(follower.id()))
+            assertThat(cluster.leader().engine().state().membership().member(follower.id()))
                     .satisfies(member -> assertThat(member.peerUrls()).containsExactly("http://y:2380"));
             assertThat(cluster.leader().told.getLast().member(follower.id()))
                     .as("where the leader sends to")
@@ -199,9 +199,11 @@ class ReconfigurationInClusterTest {
             cluster.settle();
             first.kill();
             first.start();
-            assertThat(first.engine().appliedIndex()).as("from a snapshot").isGreaterThan(1_000);
-            assertThat(first.engine().confState().voters()).containsExactly(first.id());
-            assertThat(first.engine().confState().learners()).containsExactly(77L);
+            assertThat(first.engine().state().appliedIndex())
+                    .as("from a snapshot")
+                    .isGreaterThan(1_000);
+            assertThat(first.engine().state().confState().voters()).containsExactly(first.id());
+            assertThat(first.engine().state().confState().learners()).containsExactly(77L);
         }
     }
 
@@ -210,9 +212,13 @@ class ReconfigurationInClusterTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
-            assertThat(leader.engine().receive(new dev.cetera.raft.Message.TimeoutNow(99, follower.id(), 50)))
+            assertThat(leader.engine()
+                            .receiver()
+                            .receive(new dev.cetera.raft.Message.TimeoutNow(99, follower.id(), 50)))
                     .isFalse();
-            assertThat(leader.engine().receive(new dev.cetera.raft.Message.TimeoutNow(leader.id(), leader.id(), 50)))
+            assertThat(leader.engine()
+                            .receiver()
+                            .receive(new dev.cetera.raft.Message.TimeoutNow(leader.id(), leader.id(), 50)))
                     .isFalse();
             cluster.settle();
             assertThat(leader.leads()).isTrue();

@@ -50,13 +50,13 @@ class ResumableTransferTest {
     }
 
     private int offset(ScriptedFollower receiver) throws IOException {
-        return (int) ((Resumption.From) receiver.engine.resumption(manifest)).offset();
+        return (int) ((Resumption.From) receiver.engine.receiver().resumption(manifest)).offset();
     }
 
     /// Sends from the receiver's offset up to `end`, and finishes the transfer if that is all.
     private void send(ScriptedFollower receiver, byte[] parts, int end) throws IOException {
         int offset = offset(receiver);
-        try (var sink = receiver.engine.resumeSnapshot(scene.message(), manifest, offset)) {
+        try (var sink = receiver.engine.receiver().resumeSnapshot(scene.message(), manifest, offset)) {
             sink.write(ByteBuffer.wrap(parts, offset, end - offset));
             if (end == parts.length) {
                 sink.finish();
@@ -94,7 +94,7 @@ class ResumableTransferTest {
 
     private void assertInstalled(ScriptedFollower receiver) throws IOException {
         assertThat(receiver.fatal).isEmpty();
-        assertThat(receiver.engine.appliedIndex()).isEqualTo(scene.index());
+        assertThat(receiver.engine.state().appliedIndex()).isEqualTo(scene.index());
         for (int i = 0; i < 60; i++) {
             assertThat(receiver.get("key" + i)).isEqualTo("value" + i);
         }
@@ -104,11 +104,11 @@ class ResumableTransferTest {
     void theSentIndexReplacesTheOldOne() throws Exception {
         sendAll(member);
         assertInstalled(member);
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
         assertThat(storedRuns(disk)).containsExactlyInAnyOrderElementsOf(sentRuns());
         assertThat(leftovers(disk)).isEmpty();
-        assertThat(member.engine.resumption(manifest)).isEqualTo(new Resumption.Delivered());
+        assertThat(member.engine.receiver().resumption(manifest)).isEqualTo(new Resumption.Delivered());
     }
 
     @ParameterizedTest
@@ -128,7 +128,7 @@ class ResumableTransferTest {
             }
             var after = failing.crash();
             try (var second = start(after)) {
-                if (second.engine.resumption(manifest) instanceof Resumption.From(long offset)) {
+                if (second.engine.receiver().resumption(manifest) instanceof Resumption.From(long offset)) {
                     resumed += offset > 0 ? 1 : 0;
                     sendAll(second);
                 }
@@ -176,7 +176,7 @@ class ResumableTransferTest {
     void surplusBytesAndAGapAreRejected() throws Exception {
         var longer = Arrays.copyOf(scene.parts(), scene.parts().length + 1);
         assertThatThrownBy(() -> send(member, longer, longer.length)).hasMessageContaining("longer than");
-        assertThatThrownBy(() -> member.engine.resumeSnapshot(scene.message(), manifest, 4096))
+        assertThatThrownBy(() -> member.engine.receiver().resumeSnapshot(scene.message(), manifest, 4096))
                 .hasMessageContaining("only 0 are stored");
         assertThat(leftovers(disk)).isEmpty();
     }
@@ -186,27 +186,28 @@ class ResumableTransferTest {
         send(member, scene.parts(), scene.parts().length);
         sendAll(member);
         assertInstalled(member);
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
         assertThat(storedRuns(disk)).containsExactlyInAnyOrderElementsOf(sentRuns());
     }
 
     @Test
     void anOpenTransferReportsItsProgressAndExcludesASecondConnection() throws Exception {
-        try (var sink = member.engine.resumeSnapshot(scene.message(), manifest, 0)) {
+        try (var sink = member.engine.receiver().resumeSnapshot(scene.message(), manifest, 0)) {
             sink.write(ByteBuffer.wrap(scene.parts(), 0, 100));
             sink.write(ByteBuffer.wrap(scene.parts(), 100, 100));
-            assertThat(member.engine.catchUp().current())
+            assertThat(member.engine.environment().catchUp().current())
                     .isEqualTo(new State(Phase.TRANSFER, 100.0 / manifest.bytes(), -1));
             assertThatThrownBy(() -> offset(member)).hasMessageContaining("still open");
         }
-        assertThat(member.engine.catchUp().current()).isNull();
+        assertThat(member.engine.environment().catchUp().current()).isNull();
     }
 
     @Test
     void aDeposedSenderIsToldToStop() throws Exception {
-        var stale = new TransferManifest(member.engine.status().term() - 1, manifest.index(), 7, manifest.sizes());
-        assertThat(member.engine.resumption(stale)).isEqualTo(new Resumption.Stale());
+        var stale =
+                new TransferManifest(member.engine.state().status().term() - 1, manifest.index(), 7, manifest.sizes());
+        assertThat(member.engine.receiver().resumption(stale)).isEqualTo(new Resumption.Stale());
     }
 
     @Test
@@ -215,7 +216,7 @@ class ResumableTransferTest {
         for (long millis : List.of(0L, 299_000L, 1000L)) {
             assertThat(offset(member)).isEqualTo(databaseBytes);
             member.time.advance(millis);
-            member.engine.purge();
+            member.engine.timers().purge();
             member.settle();
         }
         assertThat(leftovers(disk)).isEmpty();

@@ -184,8 +184,8 @@ final class ScriptedFollower implements AutoCloseable {
                 _ -> {},
                 NodeEnvironment.of(time, new Ears(), PeerClient.NONE, metrics, 1, fatal::add)
                         .withWalOptions(new WalOptions(20_000))
-                        .withContinueSoon(() -> compactionDue = true));
-        engine.tick();
+                        .withContinueSoon(_ -> compactionDue = true));
+        engine.timers().tick();
     }
 
     void receive() throws IOException {
@@ -193,7 +193,7 @@ final class ScriptedFollower implements AutoCloseable {
     }
 
     void receive(Message.InstallSnapshot message, byte[] database) throws IOException {
-        try (var inlet = engine.receiveSnapshot(message)) {
+        try (var inlet = engine.receiver().receiveSnapshot(message)) {
             for (int at = 0; at < database.length; at += 10_000) {
                 inlet.write(ByteBuffer.wrap(database, at, Math.min(10_000, database.length - at)));
             }
@@ -208,33 +208,35 @@ final class ScriptedFollower implements AutoCloseable {
         for (int i = 1; i <= entries; i++) {
             next.add(entry(i));
         }
-        long term = Math.max(scene.message().term(), engine.status().term());
-        boolean _ = engine.receive(new Message.Append(
-                engine.memberId(),
-                scene.message().from(),
-                term,
-                snapshot.term(),
-                snapshot.index(),
-                next,
-                snapshot.index() + entries));
+        long term = Math.max(scene.message().term(), engine.state().status().term());
+        boolean _ = engine.receiver()
+                .receive(new Message.Append(
+                        engine.state().memberId(),
+                        scene.message().from(),
+                        term,
+                        snapshot.term(),
+                        snapshot.index(),
+                        next,
+                        snapshot.index() + entries));
     }
 
     /// Delivers committed entries that follow its last index.
     void append(int entries) {
-        var now = engine.status();
+        var now = engine.state().status();
         var next = new ArrayList<Entry>();
         for (int i = 1; i <= entries; i++) {
             next.add(new Entry(now.term(), now.lastIndex() + i, EntryType.NORMAL, entry(i).data()));
         }
-        long lastTerm = engine.status().term();
-        boolean _ = engine.receive(new Message.Append(
-                engine.memberId(),
-                scene.message().from(),
-                scene.message().term(),
-                lastTerm,
-                now.lastIndex(),
-                next,
-                now.lastIndex() + entries));
+        long lastTerm = engine.state().status().term();
+        boolean _ = engine.receiver()
+                .receive(new Message.Append(
+                        engine.state().memberId(),
+                        scene.message().from(),
+                        scene.message().term(),
+                        lastTerm,
+                        now.lastIndex(),
+                        next,
+                        now.lastIndex() + entries));
     }
 
     private Entry entry(int number) {
@@ -254,7 +256,7 @@ final class ScriptedFollower implements AutoCloseable {
             }
             if (compactionDue) {
                 compactionDue = false;
-                engine.compactMore();
+                engine.timers().continueCompaction();
                 moved = true;
             }
         }
@@ -278,7 +280,7 @@ final class ScriptedFollower implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        engine.refuseAll();
+        engine.shutdown().rejectRequests();
         engine.close();
     }
 }

@@ -39,7 +39,7 @@ class ShrinkingMemberTest {
 
     private static void beat(SteppedEngine member) throws Exception {
         member.pass(100);
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
     }
 }

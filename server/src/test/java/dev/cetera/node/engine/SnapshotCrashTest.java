@@ -27,7 +27,7 @@ class SnapshotCrashTest {
         member.settle();
         member.follow(ENTRIES);
         member.settle();
-        member.engine.commit();
+        member.engine.timers().commit();
         member.settle();
         return member.fatal.isEmpty();
     }
@@ -92,7 +92,7 @@ class SnapshotCrashTest {
     private static void startsAgain(Scene scene, Reference reference, FakeDisk disk, long promised) throws Exception {
         try (var member = new ScriptedFollower(scene, disk)) {
             member.settle();
-            assertThat(member.engine.status().lastIndex())
+            assertThat(member.engine.state().status().lastIndex())
                     .as("what was promised")
                     .isGreaterThanOrEqualTo(promised);
             long revision = member.revision();

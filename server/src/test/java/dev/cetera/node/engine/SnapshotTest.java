@@ -38,7 +38,8 @@ class SnapshotTest {
 
     private static One behind(InMemoryCluster cluster) {
         return cluster.all.values().stream()
-                .min(java.util.Comparator.comparingLong(one -> one.engine().appliedIndex()))
+                .min(java.util.Comparator.comparingLong(
+                        one -> one.engine().state().appliedIndex()))
                 .orElseThrow();
     }
 
@@ -50,7 +51,8 @@ class SnapshotTest {
             cluster.pass(3_000);
             assertThat(cluster.databasesDelivered).isEqualTo(1);
             var leader = cluster.leader();
-            assertThat(behind.engine().appliedIndex()).isEqualTo(leader.engine().appliedIndex());
+            assertThat(behind.engine().state().appliedIndex())
+                    .isEqualTo(leader.engine().state().appliedIndex());
             assertThat(behind.get("key59")).isEqualTo("value59");
             assertThat(behind.get("before")).isEqualTo("1");
             var put = behind.put("after", "2");
@@ -187,19 +189,23 @@ class SnapshotTest {
             cluster.heal();
             cluster.pass(1_000);
             var leader = cluster.leader();
-            long first = leader.engine().firstIndex();
+            long first = leader.engine().state().firstIndex();
             many(cluster, 100);
-            assertThat(leader.engine().firstIndex()).as("one is under way").isEqualTo(first);
+            assertThat(leader.engine().state().firstIndex())
+                    .as("one is under way")
+                    .isEqualTo(first);
             cluster.databasesHeld = false;
             cluster.pass(1_000);
             assertThat(cluster.databasesDelivered).isEqualTo(1);
             cluster.cutOff(behind);
-            first = leader.engine().firstIndex();
+            first = leader.engine().state().firstIndex();
             many(cluster, 100);
-            assertThat(leader.engine().firstIndex()).as("it has just arrived").isEqualTo(first);
+            assertThat(leader.engine().state().firstIndex())
+                    .as("it has just arrived")
+                    .isEqualTo(first);
             cluster.pass(31_000);
             many(cluster, 100);
-            assertThat(leader.engine().firstIndex()).isGreaterThan(first + 150);
+            assertThat(leader.engine().state().firstIndex()).isGreaterThan(first + 150);
         }
     }
 
@@ -211,12 +217,12 @@ class SnapshotTest {
             cluster.heal();
             cluster.pass(1_000);
             var leader = cluster.leader();
-            long first = leader.engine().firstIndex();
+            long first = leader.engine().state().firstIndex();
             for (int i = 0; i < 60; i++) {
                 leader.put("big", "x".repeat(1_000));
                 cluster.settle();
             }
-            assertThat(leader.engine().firstIndexInMemory()).isGreaterThan(first + 30);
+            assertThat(leader.engine().state().firstIndexInMemory()).isGreaterThan(first + 30);
             cluster.databasesHeld = false;
             cluster.pass(1_000);
             assertThat(behind.versionOf("big")).isEqualTo(60);
@@ -232,14 +238,14 @@ class SnapshotTest {
                     new LogLimits(1_000, 5_000, 20_000, 1_000_000, 1 << 20, 1 << 20, Long.MAX_VALUE, 1 << 20, 0);
             one.start();
             cluster.pass(1_000);
-            long before = one.engine().status().lastIndex();
+            long before = one.engine().state().status().lastIndex();
             for (int i = 0; i < 50; i++) {
                 one.put("big", "x".repeat(1_000));
                 cluster.settle();
             }
-            long last = one.engine().status().lastIndex();
+            long last = one.engine().state().status().lastIndex();
             assertThat(last - before).isEqualTo(50);
-            assertThat(last - one.engine().firstIndex()).isLessThan(30);
+            assertThat(last - one.engine().state().firstIndex()).isLessThan(30);
             assertThat(one.disk.list(SteppedEngine.SNAP))
                     .as("though 1000 entries may come between two")
                     .filteredOn(name -> name.endsWith(".snap"))

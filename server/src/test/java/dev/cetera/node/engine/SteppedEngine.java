@@ -170,7 +170,7 @@ public final class SteppedEngine implements AutoCloseable {
                                 1,
                                 fatal::add)
                         .withWalOptions(new WalOptions(20_000))
-                        .withContinueSoon(() -> compactionDue = true)
+                        .withContinueSoon(_ -> compactionDue = true)
                         .withPublished(() -> published++)));
     }
 
@@ -181,7 +181,7 @@ public final class SteppedEngine implements AutoCloseable {
     /// An engine that serves.
     public static SteppedEngine started(FakeDisk disk, Settings settings) throws Exception {
         var member = new SteppedEngine(disk, settings);
-        member.engine.tick();
+        member.engine.timers().tick();
         member.settle();
         return member;
     }
@@ -200,7 +200,7 @@ public final class SteppedEngine implements AutoCloseable {
             }
             if (compactionDue) {
                 compactionDue = false;
-                engine.compactMore();
+                engine.timers().continueCompaction();
                 moved = true;
             }
         }
@@ -253,7 +253,7 @@ public final class SteppedEngine implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        engine.refuseAll();
+        engine.shutdown().rejectRequests();
         engine.close();
     }
 }

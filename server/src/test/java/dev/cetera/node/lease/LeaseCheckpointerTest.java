@@ -48,7 +48,7 @@ class LeaseCheckpointerTest {
 
     private static Kept<Long> renew(InMemoryCluster cluster) {
         var renewed = new Kept<Long>();
-        cluster.leader().engine().leaseRouter().renew(LEASE, renewed);
+        cluster.leader().engine().tasks().leaseKeeper().renew(LEASE, renewed);
         return renewed;
     }
 
@@ -88,13 +88,13 @@ class LeaseCheckpointerTest {
     void aRenewalClearsTheCheckpointOnceEvenWithTheGateOff() throws Exception {
         try (var cluster = withLease("3.5", THREE, "LeaseCheckpoint=false")) {
             checkpoint(cluster, 20);
-            long before = cluster.leader().engine().appliedIndex();
+            long before = cluster.leader().engine().state().appliedIndex();
             for (int i = 0; i < 2; i++) {
                 var renewed = renew(cluster);
                 cluster.settle();
                 assertThat(renewed.values).containsExactly(TTL);
             }
-            assertThat(cluster.leader().engine().appliedIndex()).isEqualTo(before + 1);
+            assertThat(cluster.leader().engine().state().appliedIndex()).isEqualTo(before + 1);
             assertThat(remainingUnderNextLeader(cluster)).isCloseTo(TTL, within(10L));
         }
     }
@@ -103,7 +103,7 @@ class LeaseCheckpointerTest {
     void aRenewalWaitsUntilACheckpointInFlightIsCleared() throws Exception {
         try (var cluster = withLease("3.6", List.of("a"), ON)) {
             cluster.time.skip(400_000);
-            cluster.leader().engine().sweep();
+            cluster.leader().engine().timers().sweep();
             var renewed = renew(cluster);
             assertThat(renewed.isOpen()).isTrue();
             cluster.settle();

@@ -23,7 +23,7 @@ class LeaseRenewerTest {
                     new LeaseCheckpointer(
                             member.engine.machine().leases(),
                             member.engine.proposer(),
-                            member.engine::membership,
+                            member.engine.state()::membership,
                             false),
                     member.time(),
                     SteppedEngine.Settings.DEFAULTS.config(),

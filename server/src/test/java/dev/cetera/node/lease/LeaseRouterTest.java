@@ -45,14 +45,15 @@ class LeaseRouterTest {
 
     private static Kept<Long> renew(InMemoryCluster.One one, long lease) {
         var kept = new Kept<Long>();
-        one.engine().leaseRouter().renew(lease, kept);
+        one.engine().tasks().leaseKeeper().renew(lease, kept);
         return kept;
     }
 
     private static Kept<LeaseTimeToLiveResponse> timeToLive(InMemoryCluster.One one, long lease) {
         var kept = new Kept<LeaseTimeToLiveResponse>();
         one.engine()
-                .leaseRouter()
+                .tasks()
+                .leaseKeeper()
                 .timeToLive(
                         LeaseTimeToLiveRequest.newBuilder()
                                 .setID(lease)
@@ -132,7 +133,7 @@ class LeaseRouterTest {
             var follower = cluster.follower();
             cluster.cutOff(follower);
             cluster.pass(4_000);
-            assertThat(follower.engine().status().leader()).isZero();
+            assertThat(follower.engine().state().status().leader()).isZero();
             var renewed = renew(follower);
             var left = timeToLive(follower, LEASE);
             cluster.pass(1_000);
@@ -151,7 +152,7 @@ class LeaseRouterTest {
             cluster.cutOff(old);
             var renewed = renew(old);
             cluster.settle();
-            assertThat(old.engine().status().role()).isEqualTo(Role.LEADER);
+            assertThat(old.engine().state().status().role()).isEqualTo(Role.LEADER);
             assertThat(renewed.isOpen()).isTrue();
             cluster.pass(3_000);
             cluster.heal();
@@ -266,7 +267,7 @@ class LeaseRouterTest {
                 assertThat(renewed.values).containsExactly(TTL);
             }
             old.paused = false;
-            old.engine().sweep();
+            old.engine().timers().sweep();
             cluster.pass(5_000);
             assertThat(exists(cluster)).isTrue();
             assertThat(cluster.leader().get("key")).isEqualTo("value");
@@ -302,7 +303,7 @@ class LeaseRouterTest {
             cluster.asking = _ -> false;
             var renewed = renew(follower);
             var left = timeToLive(follower, LEASE);
-            follower.engine().refuseAll();
+            follower.engine().shutdown().rejectRequests();
             assertThat(renewed.refusals).containsExactly(Refusal.STOPPED);
             assertThat(left.refusals).containsExactly(Refusal.STOPPED);
             assertThat(renew(follower).refusals).containsExactly(Refusal.STOPPED);
@@ -383,15 +384,16 @@ class LeaseRouterTest {
     void tokensThatAreWaitedForTakeNoPlacesOfOtherMembers() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             for (int i = 0; i < 70_000; i++) {
-                member.engine.whenApplied(Long.MAX_VALUE, new Kept<>());
+                member.engine.tasks().whenApplied(Long.MAX_VALUE, new Kept<>());
             }
             member.put("key", "value");
             member.engine.turn(Stage.RAFT);
             member.engine.turn(Stage.WAL);
             member.engine.turn(Stage.RAFT);
-            assertThat(member.engine.status().commit()).isGreaterThan(member.engine.appliedIndex());
+            assertThat(member.engine.state().status().commit())
+                    .isGreaterThan(member.engine.state().appliedIndex());
             var asked = new Kept<Long>();
-            member.engine.caughtUp(asked);
+            member.engine.tasks().caughtUp(asked);
             member.settle();
             assertThat(asked.values).hasSize(1);
         }

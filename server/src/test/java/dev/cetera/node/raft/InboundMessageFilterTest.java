@@ -17,11 +17,13 @@ import org.junit.jupiter.api.Test;
 
 class InboundMessageFilterTest {
     private final AtomicBoolean backendIsBehind = new AtomicBoolean();
+    private final UnappliedBytes unapplied = new UnappliedBytes();
     private final InboundMessageFilter inboundFilter = new InboundMessageFilter(
             1,
             () -> new Membership(List.of(), Set.of(9L), null),
             NodeLimits.MAX_INBOUND_BYTES,
             1_000,
+            unapplied,
             () -> 2_000,
             _ -> backendIsBehind.get());
 

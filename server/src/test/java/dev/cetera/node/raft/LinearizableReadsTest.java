@@ -244,7 +244,7 @@ class LinearizableReadsTest {
             var put = cluster.leader().put("key", "value");
             cluster.settle();
             assertThat(put.values).hasSize(1);
-            long acknowledged = cluster.leader().engine().appliedIndex();
+            long acknowledged = cluster.leader().engine().state().appliedIndex();
             old.paused = false;
             assertThat(old.leads()).isTrue();
             var read = old.linearize();
@@ -269,7 +269,7 @@ class LinearizableReadsTest {
                     .toList();
             var read = old.linearize();
             cluster.settle();
-            old.engine().transferLeader(next.id(), new Kept<>());
+            old.engine().consensus().transferLeader(next.id(), new Kept<>());
             cluster.settle();
             assertThat(next.leads()).isTrue();
             assertThat(read.isOpen()).isTrue();

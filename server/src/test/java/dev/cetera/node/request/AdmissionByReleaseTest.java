@@ -47,7 +47,7 @@ class AdmissionByReleaseTest {
 
     @Test
     void disputedRequestsNeverReachTheLog() throws Exception {
-        long before = member.member.engine.appliedIndex();
+        long before = member.member.engine.state().appliedIndex();
         var alarm = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setMemberID(1);
@@ -61,7 +61,7 @@ class AdmissionByReleaseTest {
                         "Auth/RoleGrantPermission",
                         AuthRoleGrantPermissionRequest.newBuilder().setPerm(Permission.getDefaultInstance())))
                 .isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT.text());
-        assertThat(member.member.engine.appliedIndex()).isEqualTo(before);
+        assertThat(member.member.engine.state().appliedIndex()).isEqualTo(before);
     }
 
     @Test

@@ -363,7 +363,7 @@ class AuthAdvisoriesTest {
         member.settle();
         assertThat(open.told().status()).isNull();
         member.member.pass(1_100);
-        member.member.engine.tick();
+        member.member.engine.timers().tick();
         member.settle();
         assertThat(open.told().text()).isEqualTo(Refusal.INVALID_TOKEN.text());
     }
@@ -375,11 +375,11 @@ class AuthAdvisoriesTest {
             fresh.enable();
             var headers = fresh.as("root");
             now.addAndGet(1_000);
-            fresh.member.engine.sweep();
+            fresh.member.engine.timers().sweep();
             assertThat(fresh.call("KV/Range", range("k", "").build(), headers).text())
                     .isEmpty();
             now.addAndGet(1_001);
-            fresh.member.engine.sweep();
+            fresh.member.engine.timers().sweep();
             assertThat(fresh.call("KV/Range", range("k", "").build(), headers).text())
                     .isEqualTo(Refusal.INVALID_TOKEN.text());
         }
@@ -402,7 +402,7 @@ class AuthAdvisoriesTest {
             fresh.enable();
             var ended = fresh.as("writer");
             now.addAndGet(1_001);
-            fresh.member.engine.sweep();
+            fresh.member.engine.timers().sweep();
             assertThat(fresh.call("KV/Put", put, ended).text()).isEqualTo(Refusal.INVALID_TOKEN.text());
             var renewal = LeaseKeepAliveRequest.newBuilder().setID(5).build();
             var renewed = fresh.call("Lease/LeaseKeepAlive", renewal, ended);
@@ -456,7 +456,7 @@ class AuthAdvisoriesTest {
             assertThat(fresh.call("Auth/UserChangePassword", change.build(), AuthFixture.nobody())
                             .text())
                     .isEmpty();
-            fresh.member.engine.commit();
+            fresh.member.engine.timers().commit();
             fresh.settle();
             var written = new StringBuilder();
             for (var file : disk.files().values()) {

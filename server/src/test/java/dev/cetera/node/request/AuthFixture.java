@@ -168,7 +168,7 @@ public final class AuthFixture implements AutoCloseable {
                 SteppedEngine.Settings.DEFAULTS,
                 feed,
                 around -> around.withTokens(kind).withHashing(hasher));
-        member.engine.tick();
+        member.engine.timers().tick();
         member.settle();
         desk = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
         var who = WatchContext.of(desk);

@@ -92,7 +92,7 @@ final class DeferredReadsTest {
         node.txn(PUT_AND_SORT, txn);
         member.settle();
         member.pass(1_000);
-        member.engine.sweep();
+        member.engine.timers().sweep();
         assertThat(range.isOpen() && txn.isOpen()).isTrue();
 
         held.removeLast().release().run();
@@ -114,7 +114,7 @@ final class DeferredReadsTest {
             node.txn(PUT_AND_SORT, txn);
             member.settle();
             member.pass(8_000);
-            member.engine.sweep();
+            member.engine.timers().sweep();
 
             assertThat(log.lines).anyMatch(line -> line.contains("lack of memory: sorted ranges"));
         }
@@ -143,7 +143,7 @@ final class DeferredReadsTest {
         node.range(SORTED, range);
         member.settle();
 
-        member.engine.refuseAll();
+        member.engine.shutdown().rejectRequests();
 
         assertThat(range.refusals).containsExactly(Refusal.STOPPED);
     }

@@ -57,11 +57,11 @@ class KeyRequestsTest {
             member.put("key", "2");
             member.compact(3);
             member.settle();
-            long applied = member.engine.appliedIndex();
+            long applied = member.engine.state().appliedIndex();
 
             assertThat(ask(member, txn(2, 0)).refusals).containsExactly(Refusal.COMPACTED);
             assertThat(ask(member, txn(4, 0)).refusals).containsExactly(Refusal.FUTURE_REVISION);
-            assertThat(member.engine.appliedIndex()).isEqualTo(applied);
+            assertThat(member.engine.state().appliedIndex()).isEqualTo(applied);
 
             assertThat(ask(member, txn(4, 9)).refusals)
                     .as("what is wrong with a put comes first")

@@ -44,7 +44,7 @@ class MaintenanceRequestsTest {
     @Test
     void noAlarmOfNobodyIsNotProposed() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            long applied = member.engine.appliedIndex();
+            long applied = member.engine.state().appliedIndex();
             var raised = new Kept<AlarmResponse>();
             desk(member)
                     .alarm(
@@ -54,7 +54,7 @@ class MaintenanceRequestsTest {
                             raised);
             member.settle();
             assertThat(raised.values).containsExactly(AlarmResponse.getDefaultInstance());
-            assertThat(member.engine.appliedIndex()).isEqualTo(applied);
+            assertThat(member.engine.state().appliedIndex()).isEqualTo(applied);
         }
     }
 
@@ -85,7 +85,7 @@ class MaintenanceRequestsTest {
     @Test
     void aDefragmentationThatFailsForAnythingElseEndsTheMember() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            member.engine.commit();
+            member.engine.timers().commit();
             member.settle();
             disk.failAt(disk.operations() + 1, Fault.IO_ERROR);
             var defragmented = new Kept<DefragmentResponse>();

@@ -19,6 +19,7 @@ import dev.cetera.config.Clustering.Caution;
 import dev.cetera.logs.LogLines;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.node.runtime.LeadershipHandover;
@@ -53,13 +54,13 @@ final class MemberRequestsTest {
 
     private static MemberRequests changes(InMemoryCluster cluster, InMemoryCluster.One at, LongPredicate reachable) {
         return new MemberRequests(
-                at.engine(), new RaftRequests(at.engine()), at.config, new Sight(reachable), cluster.time);
+                at.engine().state(), raftRequests(at.engine()), at.config, new Sight(reachable), cluster.time);
     }
 
     private static MemberRequests lenient(InMemoryCluster cluster, InMemoryCluster.One at) {
         var config = at.config.withClustering(Clustering.DEFAULTS.withCaution(Caution.NONE));
         return new MemberRequests(
-                at.engine(), new RaftRequests(at.engine()), config, new Sight(_ -> false), cluster.time);
+                at.engine().state(), raftRequests(at.engine()), config, new Sight(_ -> false), cluster.time);
     }
 
     /// One of those that [MemberRequests] has.
@@ -113,7 +114,7 @@ final class MemberRequestsTest {
                     .extracting(Member::getName)
                     .containsExactlyInAnyOrder("a", "b", "c", "");
             for (var one : cluster.all.values()) {
-                assertThat(one.engine().membership().members()).hasSize(4);
+                assertThat(one.engine().state().membership().members()).hasSize(4);
             }
         }
     }
@@ -203,7 +204,8 @@ final class MemberRequestsTest {
             var leader = cluster.leader();
             var successor = cluster.follower();
             var sight = new Sight(id -> id == successor.id());
-            var leadershipHandover = new LeadershipHandover(leader.engine(), sight, cluster.time, 60_000_000_000L);
+            var leadershipHandover = new LeadershipHandover(
+                    leader.engine().state(), leader.engine().consensus(), sight, cluster.time, 60_000_000_000L);
             var stopping = Thread.ofVirtual().start(() -> {
                 try {
                     leadershipHandover.run();
@@ -224,11 +226,28 @@ final class MemberRequestsTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c");
                 var alone = InMemoryCluster.started("a");
                 var lines = new LogLines("etcdserver")) {
-            new LeadershipHandover(cluster.follower().engine(), RaftTransport.NONE, cluster.time, 1_000_000).run();
-            var again = new LeadershipHandover(alone.leader().engine(), RaftTransport.NONE, alone.time, 1_000_000);
+            new LeadershipHandover(
+                            cluster.follower().engine().state(),
+                            cluster.follower().engine().consensus(),
+                            RaftTransport.NONE,
+                            cluster.time,
+                            1_000_000)
+                    .run();
+            var again = new LeadershipHandover(
+                    alone.leader().engine().state(),
+                    alone.leader().engine().consensus(),
+                    RaftTransport.NONE,
+                    alone.time,
+                    1_000_000);
             again.run();
             again.run();
-            new LeadershipHandover(cluster.leader().engine(), RaftTransport.NONE, cluster.time, 1_000_000).run();
+            new LeadershipHandover(
+                            cluster.leader().engine().state(),
+                            cluster.leader().engine().consensus(),
+                            RaftTransport.NONE,
+                            cluster.time,
+                            1_000_000)
+                    .run();
             assertThat(lines.lines)
                     .containsOnlyOnce(
                             "skipped leadership transfer for stopping non-leader member",
@@ -243,8 +262,12 @@ final class MemberRequestsTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c");
                 var lines = new LogLines("etcdserver")) {
             var leader = cluster.leader();
-            var leadershipHandover =
-                    new LeadershipHandover(leader.engine(), new Sight(_ -> true), cluster.time, 1_000_000);
+            var leadershipHandover = new LeadershipHandover(
+                    leader.engine().state(),
+                    leader.engine().consensus(),
+                    new Sight(_ -> true),
+                    cluster.time,
+                    1_000_000);
             leadershipHandover.run();
             leadershipHandover.run();
             cluster.settle();
@@ -260,12 +283,16 @@ final class MemberRequestsTest {
             cluster.one("a").start();
             cluster.one("b").start();
             cluster.pass(5_000);
-            var version = cluster.leader().engine().membership().version();
+            var version = cluster.leader().engine().state().membership().version();
             assertThat(version).hasToString("3.0.0");
 
             cluster.one("c").start();
             cluster.pass(6_000);
-            assertThat(cluster.leader().engine().membership().version()).hasToString("3.3.0");
+            assertThat(cluster.leader().engine().state().membership().version()).hasToString("3.3.0");
         }
+    }
+
+    private static RaftRequests raftRequests(Engine engine) {
+        return new RaftRequests(engine.proposer(), engine.consensus(), engine.environment());
     }
 }

@@ -15,7 +15,7 @@ class AutoCompactionTest {
         for (int i = 0; i < ticks; i++) {
             var _ = member.put("key", "value " + i);
             member.pass(100);
-            member.engine.tick();
+            member.engine.timers().tick();
             member.settle();
         }
     }
@@ -46,7 +46,7 @@ class AutoCompactionTest {
             var _ = member.compact(45);
             member.settle();
             member.pass(TimeUnit.MINUTES.toMillis(5));
-            member.engine.tick();
+            member.engine.timers().tick();
             member.settle();
             assertThat(log.lines)
                     .containsExactly(

@@ -24,8 +24,9 @@ class V2KeyExpiryTest {
                 .setExpiration(endUnixNanos)
                 .build();
         var payload = new Payload(EntryType.NORMAL, request.toByteArray());
-        boolean admitted =
-                leader.receive(new Propose(leader.memberId(), cluster.follower().id(), List.of(payload)));
+        boolean admitted = leader.receiver()
+                .receive(new Propose(
+                        leader.state().memberId(), cluster.follower().id(), List.of(payload)));
         assertThat(admitted).isTrue();
         cluster.settle();
     }
@@ -40,9 +41,9 @@ class V2KeyExpiryTest {
     void aKeyEndsOnAllMembersAndWhereNoneEndsNothingIsProposed() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             lock(cluster, cluster.time.unixNanos() + 1_000_000_000);
-            long before = cluster.leader().engine().status().lastIndex();
+            long before = cluster.leader().engine().state().status().lastIndex();
             cluster.pass(900);
-            assertThat(cluster.leader().engine().status().lastIndex()).isEqualTo(before);
+            assertThat(cluster.leader().engine().state().status().lastIndex()).isEqualTo(before);
             for (var one : cluster.all.values()) {
                 assertThat(isLocked(one)).isTrue();
             }
@@ -50,9 +51,9 @@ class V2KeyExpiryTest {
             for (var one : cluster.all.values()) {
                 assertThat(isLocked(one)).isFalse();
             }
-            long last = cluster.leader().engine().status().lastIndex();
+            long last = cluster.leader().engine().state().status().lastIndex();
             cluster.pass(2_000);
-            assertThat(cluster.leader().engine().status().lastIndex()).isEqualTo(last);
+            assertThat(cluster.leader().engine().state().status().lastIndex()).isEqualTo(last);
         }
     }
 }

@@ -1,0 +1,283 @@
+package dev.cetera.node.engine;
+
+import dev.cetera.node.SortMemory;
+import dev.cetera.node.apply.AppliedState;
+import dev.cetera.node.apply.Applier;
+import dev.cetera.node.apply.Committer;
+import dev.cetera.node.apply.HandoverReadiness;
+import dev.cetera.node.apply.MembershipLogger;
+import dev.cetera.node.apply.RemovalHandler;
+import dev.cetera.node.apply.SnapshotInstaller;
+import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.join.SuccessorCheck;
+import dev.cetera.node.raft.InboundMessageFilter;
+import dev.cetera.node.raft.LeaderTransfers;
+import dev.cetera.node.raft.LinearizableReads;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.raft.RaftLoop;
+import dev.cetera.node.raft.RaftState;
+import dev.cetera.node.raft.RequestIdGenerator;
+import dev.cetera.node.raft.TimeoutClassifier;
+import dev.cetera.node.raft.UnappliedBytes;
+import dev.cetera.node.raft.WalReader;
+import dev.cetera.node.raft.WalWriter;
+import dev.cetera.node.release.PeerReleases;
+import dev.cetera.node.snapshot.LogRetention;
+import dev.cetera.node.snapshot.PendingSnapshots;
+import dev.cetera.node.snapshot.ReceivedDatabases;
+import dev.cetera.node.snapshot.ReplayProgress;
+import dev.cetera.node.snapshot.WalHistoryFile;
+import dev.cetera.node.snapshot.WalRetention;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.task.BackgroundTasks;
+import dev.cetera.node.task.DivergenceCheck;
+import dev.cetera.node.task.ReleaseUpgrader;
+import dev.cetera.raft.Raft;
+import dev.cetera.raft.RaftConfig;
+import dev.cetera.wal.Wal;
+
+/// Creates a member's components and connects them. Each is given only finished objects: where two depend on each
+/// other, one enqueues work in [Loops] or reads a state that the other publishes. Immutable.
+final class Components {
+    final NodeEnvironment environment;
+    final Shutdown shutdown;
+    final Loops loops;
+    final RaftState raftState;
+    final AppliedState applied;
+    final UnappliedBytes unapplied;
+    final PendingSnapshots pendingSnapshots;
+    final HandoverReadiness readiness;
+    final WalEffects walEffects;
+    final LogRetention logRetention;
+    final ReceivedDatabases received;
+    final ReplayProgress replayProgress;
+    final Committer committer;
+    final Backpressure backpressure;
+    final InboundMessageFilter inboundFilter;
+    final LinearizableReads reads;
+    final LeaderTransfers transfers;
+    final Consensus consensus;
+    final Runnable resumeApplying;
+    final DivergenceCheck divergenceCheck;
+    final MemberState state;
+    final RequestIdGenerator ids;
+    final Proposer proposer;
+    final TimeoutClassifier timeoutClassifier;
+    final SortMemory sortMemory;
+    final BackgroundTasks tasks;
+    final RemovalHandler removalHandler;
+    final RaftLoop raftLoop;
+    final WalWriter walWriter;
+
+    Components(MemberConfig config, Bootstrap.Result result, NodeEnvironment environment, Shutdown shutdown) {
+        this.environment = environment;
+        this.shutdown = shutdown;
+        var time = environment.time();
+        var transport = environment.link();
+        var metrics = environment.metrics();
+        var release = environment.release();
+        var logLimits = environment.logLimits();
+        var limits = environment.sizes();
+        long memberId = result.memberId();
+        var machine = result.machine();
+        var members = machine.members();
+        var snapshot = result.recovered().snapshot();
+        long timeoutNanos = config.requestTimeoutNanos();
+
+        // The queues of the loops, the log, and the state that the loops publish
+        loops = new Loops(shutdown::fail);
+        applied = new AppliedState(machine, snapshot.index());
+        unapplied = new UnappliedBytes();
+        pendingSnapshots = new PendingSnapshots();
+        readiness = new HandoverReadiness();
+        walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
+        var history = new WalHistoryFile(result.disk(), config.memberDir(), snapshot.index(), readiness::requiredIndex);
+        var walRetention = new WalRetention(
+                result.wal(),
+                result.disk(),
+                config,
+                logLimits,
+                history,
+                machine.backend()::size,
+                unapplied::total,
+                time);
+        logRetention = new LogRetention(logLimits, pendingSnapshots, walRetention, time);
+        var raft = new Raft(raftConfig(memberId, config, environment), result.recovered());
+        if (walRetention.servesPeers() && history.floorAtStart() < snapshot.index()) {
+            raft.expectOlderEntries();
+        }
+        raftState = new RaftState(raft);
+
+        // The backend, and the backpressure from it
+        received = new ReceivedDatabases(
+                result.disk(),
+                result.snapshots(),
+                machine.store().incomingRuns(),
+                message -> {
+                    loops.raft(new RaftLoop.Input.Restored(message));
+                    return !shutdown.isStopping();
+                },
+                environment);
+        replayProgress = new ReplayProgress(environment.catchUp(), snapshot.index());
+        var commitEffects = new CommitEffects(
+                loops,
+                transport,
+                pendingSnapshots,
+                walEffects::newestSnapshot,
+                () -> readiness.snapshotFailed(time.nanos()),
+                shutdown::fail);
+        committer = new Committer(
+                machine.backend(),
+                machine.store(),
+                result.snapshots(),
+                received,
+                result.wal(),
+                walRetention,
+                config,
+                limits.compactingNanos(),
+                time,
+                metrics,
+                commitEffects,
+                () -> environment.continueSoon().execute(loops::continueCompaction),
+                release);
+        backpressure = new Backpressure(machine, committer, raftState, applied, unapplied, environment);
+        inboundFilter = new InboundMessageFilter(
+                memberId,
+                members::now,
+                limits.arrivingBytes(),
+                logLimits.unwrittenBytes(),
+                unapplied,
+                walRetention::maxUnappliedBytes,
+                backpressure::appendMustWait);
+
+        // Reads, and the member's state
+        reads = new LinearizableReads(environment.reading(), metrics);
+        transfers = new LeaderTransfers(time, timeoutNanos);
+        consensus = new Consensus(raftState, applied, reads, transfers, loops, shutdown, time, timeoutNanos);
+        resumeApplying = () -> {
+            if (applied.waitsForRelease() || backpressure.applier.isWaiting()) {
+                loops.apply(new Applier.Task.Resume());
+            }
+        };
+        var peerReleases = new PeerReleases(
+                memberId,
+                members::now,
+                () -> raftState.status().leader(),
+                transport,
+                environment.peers(),
+                time,
+                result.forced(),
+                resumeApplying);
+        divergenceCheck = new DivergenceCheck(
+                memberId, members::now, applied::progress, consensus::linearize, transport, environment.peers(), time);
+        state = new MemberState(
+                config,
+                result,
+                release,
+                peerReleases,
+                raftState,
+                applied,
+                () -> readiness.readyVersion(walEffects.newestSnapshot().index(), raftState.firstIndex()),
+                divergenceCheck);
+
+        // Proposals and background tasks
+        ids = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
+        proposer = new Proposer(
+                config, memberId, time, ids, machine, loops::raft, backpressure::isBehind, state::usableVersion);
+        timeoutClassifier =
+                new TimeoutClassifier(memberId, transport, members::now, state::status, config.electionNanos());
+        sortMemory = new SortMemory(machine.room(), limits.state().sortBytes(), time, timeoutNanos);
+        var reports = new ReleaseUpgrader.Reports(() -> peerReleases.fetchAll(state.versions()), state::confState);
+        tasks = new BackgroundTasks(
+                config,
+                memberId,
+                result.clusterId(),
+                machine,
+                state::status,
+                proposer,
+                consensus::linearize,
+                peerReleases,
+                reports,
+                environment);
+        var successorCheck = new SuccessorCheck(config, memberId, result.clusterId(), environment, shutdown::fail);
+        removalHandler = new RemovalHandler(() -> successorCheck.removed(members.now()));
+
+        // The handlers of the loops
+        var raftEffects = new RaftEffects(
+                loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, metrics);
+        raftLoop = new RaftLoop(
+                raft,
+                raftState,
+                raftEffects,
+                inboundFilter,
+                backpressure::writesMustWait,
+                reads,
+                logRetention,
+                ids,
+                time,
+                config,
+                metrics);
+        var applyEffects = new ApplyEffects(
+                loops,
+                transport,
+                time,
+                memberId,
+                machine,
+                state::status,
+                unapplied::hasBacklog,
+                result.remotes(),
+                reads,
+                proposer,
+                tasks,
+                removalHandler,
+                metrics);
+        var membershipLogger = new MembershipLogger(result.clusterId(), memberId, release);
+        var applier = new Applier(
+                machine,
+                applied,
+                proposer,
+                applyEffects,
+                time,
+                metrics,
+                config,
+                membershipLogger,
+                new SnapshotInstaller(result.disk(), result.snapshots(), machine, membershipLogger),
+                pendingSnapshots,
+                readiness,
+                peerReleases,
+                divergenceCheck.diverged()::isDone,
+                backpressure.applier,
+                logLimits,
+                snapshot);
+        walWriter = new WalWriter(
+                result.wal(),
+                result.snapshots(),
+                walEffects.newestSnapshot(),
+                walEffects,
+                transport,
+                time,
+                metrics,
+                proposer.syncs());
+        var walReader = new WalReader(
+                result.wal().reader(),
+                walEffects.newestSnapshot(),
+                history.floorAtStart(),
+                loops::raft,
+                loops::walRead,
+                time);
+        loops.connect(raftLoop, walWriter, applier, committer, walReader);
+        shutdown.onStop(proposer::close, reads::close, tasks::close, transfers::close, sortMemory::close);
+        loops.all().forEach(loop -> shutdown.onFailure(loop::abandon));
+    }
+
+    private static RaftConfig raftConfig(long memberId, MemberConfig config, NodeEnvironment environment) {
+        return RaftConfig.defaults(memberId, environment.seed())
+                .withTicks(config.electionTicks(), 1)
+                .withPreVote(config.clustering().preVote())
+                .withLimits(
+                        environment.logLimits().appendBytes(),
+                        environment.sizes().inflightAppends(),
+                        Backpressure.MAX_UNCOMMITTED_BYTES);
+    }
+}

@@ -1,0 +1,174 @@
+package dev.cetera.node.engine;
+
+import dev.cetera.apply.StateMachine;
+import dev.cetera.cluster.Membership;
+import dev.cetera.config.ReleaseDefaults;
+import dev.cetera.node.Progress;
+import dev.cetera.node.apply.AppliedState;
+import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.raft.RaftState;
+import dev.cetera.node.release.PeerReleases;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.task.DivergenceCheck;
+import dev.cetera.raft.ConfState;
+import dev.cetera.raft.Status;
+import dev.cetera.version.Feature;
+import dev.cetera.version.PresentedRelease;
+import dev.cetera.version.Version;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// What a member knows about itself and its cluster, as its loops have last published it. Readable from any thread.
+public final class MemberState {
+    private final MemberConfig config;
+    private final long memberId;
+    private final long clusterId;
+    private final StateMachine machine;
+    private final PresentedRelease release;
+    private final PeerReleases peerReleases;
+    private final RaftState raft;
+    private final AppliedState applied;
+    private final Supplier<@Nullable Version> readyVersion;
+    private final DivergenceCheck divergenceCheck;
+    private final AtomicLong slowCallNanos;
+
+    MemberState(
+            MemberConfig config,
+            Bootstrap.Result result,
+            PresentedRelease release,
+            PeerReleases peerReleases,
+            RaftState raft,
+            AppliedState applied,
+            Supplier<@Nullable Version> readyVersion,
+            DivergenceCheck divergenceCheck) {
+        this.config = config;
+        this.memberId = result.memberId();
+        this.clusterId = result.clusterId();
+        this.machine = result.machine();
+        this.release = release;
+        this.peerReleases = peerReleases;
+        this.raft = raft;
+        this.applied = applied;
+        this.readyVersion = readyVersion;
+        this.divergenceCheck = divergenceCheck;
+        var threshold = new AtomicLong(new ReleaseDefaults(config.settings(), release.get()).slowCallNanos());
+        release.onChange(next -> threshold.set(new ReleaseDefaults(config.settings(), next).slowCallNanos()));
+        this.slowCallNanos = threshold;
+    }
+
+    public MemberConfig config() {
+        return config;
+    }
+
+    public long memberId() {
+        return memberId;
+    }
+
+    public long clusterId() {
+        return clusterId;
+    }
+
+    public StateMachine machine() {
+        return machine;
+    }
+
+    public Membership membership() {
+        return machine.members().now();
+    }
+
+    public Status status() {
+        return raft.status();
+    }
+
+    /// Returns raft's configuration as of the last applied conf change.
+    public ConfState confState() {
+        return raft.confState();
+    }
+
+    /// Returns the first index of the raft log, in memory or in the WAL, as of the end of the raft loop's last batch.
+    public long firstIndex() {
+        return raft.firstIndex();
+    }
+
+    /// Returns the first index of the raft log in memory, as of the end of the raft loop's last batch.
+    public long firstIndexInMemory() {
+        return raft.firstIndexInMemory();
+    }
+
+    public long appliedIndex() {
+        return applied.index();
+    }
+
+    public Progress progress() {
+        return applied.progress();
+    }
+
+    // Releases
+
+    /// Returns the etcd release that this member presents.
+    public Version release() {
+        return release.get();
+    }
+
+    /// See [PresentedRelease#reported].
+    public Version reportedRelease() {
+        return release.reported();
+    }
+
+    public PeerReleases peerReleases() {
+        return peerReleases;
+    }
+
+    /// See [PeerReleases#usableVersion].
+    public Version usableVersion() {
+        return peerReleases.usableVersion(release());
+    }
+
+    /// Returns whether the cluster version, or the release of an etcd member that is ahead of it, has a feature.
+    public boolean anyMemberMayHave(Feature feature) {
+        return feature.in(usableVersion()) || peerReleases.anyEtcdHas(feature);
+    }
+
+    /// See [dev.cetera.node.apply.HandoverReadiness].
+    public @Nullable Version readyVersion() {
+        return readyVersion.get();
+    }
+
+    /// Returns what this member reports to its peers about releases.
+    public PeerClient.Versions versions() {
+        return PeerClient.Versions.ofCetera(
+                        release(), membership().version(), readyVersion(), peerReleases.lowestEtcd())
+                .withUpgrade(reportedRelease(), config.autoUpgradeRelease());
+    }
+
+    /// See [dev.cetera.node.Node#slowCallNanos].
+    public long slowCallNanos() {
+        return slowCallNanos.get();
+    }
+
+    // Divergence
+
+    /// See [dev.cetera.node.Node#divergence].
+    public @Nullable String divergence() {
+        var diverged = divergenceCheck.diverged();
+        return diverged.isDone() ? diverged.join() : null;
+    }
+
+    /// See [DivergenceCheck#diverged].
+    public CompletableFuture<String> diverged() {
+        return divergenceCheck.diverged().copy();
+    }
+
+    /// Takes this member out of service, because another check has found that it differs from the majority.
+    public void declareDiverged(String difference) {
+        divergenceCheck.diverged().complete(difference);
+    }
+
+    /// See [DivergenceCheck#sawDifference].
+    public boolean sawDifference() {
+        return divergenceCheck.sawDifference();
+    }
+}

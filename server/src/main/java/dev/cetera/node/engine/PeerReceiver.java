@@ -1,0 +1,115 @@
+package dev.cetera.node.engine;
+
+import dev.cetera.cluster.Membership;
+import dev.cetera.node.raft.RaftLoop;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.raft.Message;
+import dev.cetera.raft.Message.InstallSnapshot;
+import dev.cetera.raft.Status;
+import dev.cetera.raftpb.TransferManifest;
+import java.io.IOException;
+
+/// Admits the messages and snapshots that the transport delivers, and queues them for the raft loop. Thread-safe.
+final class PeerReceiver implements RaftReceiver {
+    private final Components components;
+    private final MemberState state;
+    private final Loops loops;
+    private final Shutdown shutdown;
+
+    PeerReceiver(Components components) {
+        this.components = components;
+        this.state = components.state;
+        this.loops = components.loops;
+        this.shutdown = components.shutdown;
+    }
+
+    @Override
+    public long memberId() {
+        return state.memberId();
+    }
+
+    @Override
+    public long clusterId() {
+        return state.clusterId();
+    }
+
+    @Override
+    public Membership membership() {
+        return state.membership();
+    }
+
+    @Override
+    public Status status() {
+        return state.status();
+    }
+
+    @Override
+    public boolean receive(Message message) {
+        // A snapshot is accepted only together with its database.
+        if (shutdown.isStopping() || message instanceof InstallSnapshot || !components.inboundFilter.admit(message)) {
+            return false;
+        }
+        if (message instanceof Message.Append append) {
+            components.replayProgress.leaderCommitted(append.commit());
+        }
+        loops.raft(new RaftLoop.Input.Received(message));
+        return true;
+    }
+
+    @Override
+    public boolean isCongested() {
+        return components.inboundFilter.isCongested();
+    }
+
+    @Override
+    public void unreachable(long member) {
+        loops.raft(new RaftLoop.Input.Unreachable(member));
+    }
+
+    @Override
+    public void snapshotDelivered(long member, boolean delivered) {
+        components.pendingSnapshots.ended(
+                delivered, components.environment.time().nanos());
+        loops.raft(new RaftLoop.Input.SnapshotDelivered(member, delivered));
+    }
+
+    @Override
+    public SnapshotSink receiveSnapshot(InstallSnapshot message) throws IOException {
+        admitSnapshot(message);
+        return components.received.open(message);
+    }
+
+    @Override
+    public Resumption resumption(TransferManifest manifest) throws IOException {
+        if (shutdown.isStopping()) {
+            throw new IOException("the member is stopping");
+        }
+        var now = state.status();
+        if (manifest.term() < now.term()) {
+            return new Resumption.Stale();
+        }
+        return manifest.index() <= now.commit()
+                ? new Resumption.Delivered()
+                : new Resumption.From(components.received.offset(manifest));
+    }
+
+    @Override
+    public SnapshotSink resumeSnapshot(InstallSnapshot message, TransferManifest manifest, long offset)
+            throws IOException {
+        admitSnapshot(message);
+        return components.received.resume(message, manifest, offset);
+    }
+
+    private void admitSnapshot(InstallSnapshot message) throws IOException {
+        if (shutdown.isStopping() || !components.inboundFilter.admit(message)) {
+            throw new IOException("the snapshot is not for this member, or the member is busy or stopping");
+        }
+        // From here on, ReceivedDatabases limits the number of snapshots.
+        components.inboundFilter.release(message);
+    }
+
+    @Override
+    public void removed() {
+        components.removalHandler.learned();
+    }
+}

@@ -1,0 +1,81 @@
+package dev.cetera.node.request;
+
+import dev.cetera.config.MemberSetting;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.V2Backend;
+import dev.cetera.node.apply.SlowRequestLogger;
+import dev.cetera.node.autopilot.Autopilot;
+import dev.cetera.node.autopilot.Observer;
+import dev.cetera.node.engine.Consensus;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.task.BackgroundTasks;
+import org.jspecify.annotations.Nullable;
+
+/// The request handlers of a member, which the [LocalNode]s of all callers share. Immutable.
+///
+/// @param autopilot null without `--autopilot`
+record RequestHandlers(
+        RaftRequests proposals,
+        MemberRequests members,
+        LearnerPromotions promotions,
+        DowngradeRequests downgrades,
+        ReleaseRequests releases,
+        KeyRequests keys,
+        LeaseRequests leases,
+        MaintenanceRequests maintenance,
+        AuthRequests auth,
+        Authenticator authenticator,
+        V2Backend v2,
+        Consensus consensus,
+        BackgroundTasks tasks,
+        Observer observer,
+        @Nullable Autopilot autopilot) {
+    /// Gives each handler the parts of the engine that it uses. [LocalNode] describes the executors.
+    static RequestHandlers of(
+            Engine engine,
+            BlockingExecutor work,
+            BlockingExecutor passwords,
+            BlockingExecutor maintenance,
+            BlockingExecutor keyHashes) {
+        var state = engine.state();
+        var config = state.config();
+        var environment = engine.environment();
+        var proposer = engine.proposer();
+        var tasks = engine.tasks();
+        var requests = new RaftRequests(proposer, engine.consensus(), environment);
+        var peerVersions = new PeerVersions(state, environment.link(), environment.peers());
+        var autopilot = config.settings().get(MemberSetting.AUTOPILOT)
+                ? new Autopilot(engine, passwords, maintenance, keyHashes)
+                : null;
+        return new RequestHandlers(
+                requests,
+                new MemberRequests(state, requests, config, environment.link(), environment.time()),
+                new LearnerPromotions(state, proposer, tasks.leaderForwarder(), environment, requests),
+                new DowngradeRequests(state, proposer, requests),
+                new ReleaseRequests(state, proposer, tasks.releaseUpgrader(), requests),
+                new KeyRequests(
+                        state.machine(),
+                        engine.sortMemory(),
+                        requests,
+                        work,
+                        environment.time(),
+                        environment.metrics(),
+                        new SlowRequestLogger(config.slowApplyNanos())),
+                new LeaseRequests(
+                        state.machine(),
+                        tasks.leaseKeeper(),
+                        engine.sortMemory(),
+                        engine::newLeaseId,
+                        requests,
+                        peerVersions,
+                        work),
+                new MaintenanceRequests(state, engine.shutdown()::fail, environment, requests, keyHashes, maintenance),
+                new AuthRequests(state, environment.hashing(), requests, peerVersions, passwords),
+                new Authenticator(state, engine.consensus(), proposer, tasks, environment, passwords),
+                new V2Requests(state, proposer, environment.hashing(), passwords),
+                engine.consensus(),
+                tasks,
+                autopilot == null ? Observer.of(engine) : autopilot.observer(),
+                autopilot);
+    }
+}
