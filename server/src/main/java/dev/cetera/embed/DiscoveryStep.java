@@ -24,7 +24,7 @@ final class DiscoveryStep {
         if (!Discovery.isConfigured(config)) {
             return config;
         }
-        if (!Cetera.isNew(config)) {
+        if (!DiskMember.isNew(config)) {
             LOG.warning("discovery token ignored since a cluster has already been initialized");
             // As in etcd, peers' certificates are checked against their hosts from now on.
             return config.toBuilder().set("discovery-srv", "").build();

@@ -36,6 +36,7 @@ import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -153,6 +154,17 @@ final class DiskMember implements NodeFactory.Running {
         return watches;
     }
 
+    /// Returns whether the member has no WAL yet, and therefore bootstraps or joins a cluster.
+    static boolean isNew(Config config) {
+        var walDir = config.walDir();
+        var dir = walDir != null ? Path.of(walDir) : Path.of(config.dataDir(), "member", "wal");
+        try (var files = Files.newDirectoryStream(dir, "*.wal")) {
+            return !files.iterator().hasNext();
+        } catch (IOException absent) {
+            return true;
+        }
+    }
+
     /// Returns the release that a member with this configuration will most likely present.
     static Version estimateRelease(Config config) {
         return new StartRelease(Disk.real(), memberConfig(config)).estimate();
@@ -161,7 +173,7 @@ final class DiskMember implements NodeFactory.Running {
     /// Returns null if the member has a WAL, or if its directory cannot be read, which the start then reports.
     static @Nullable FirstStart firstStart(Config config) {
         try {
-            return Cetera.isNew(config) ? new FirstStart(Disk.real(), memberConfig(config)) : null;
+            return isNew(config) ? new FirstStart(Disk.real(), memberConfig(config)) : null;
         } catch (IOException _) {
             return null;
         }

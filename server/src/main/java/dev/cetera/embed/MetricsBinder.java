@@ -1,5 +1,11 @@
 package dev.cetera.embed;
 
+import dev.cetera.cluster.Member;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Settings;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.MemoryBudget;
+import dev.cetera.metrics.ClusterMetrics;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Event;
@@ -7,10 +13,15 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
+import dev.cetera.net.EventLoops;
+import dev.cetera.node.Node;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.raft.PendingProposals;
+import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.CatchUpProgress;
+import dev.cetera.peer.rafthttp.PeerTransport;
 import dev.cetera.rpc.watch.WatchLoop;
+import dev.cetera.version.PresentedRelease;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -92,6 +103,57 @@ record MetricsBinder(Metrics metrics) {
                     phase.label(),
                     () -> state.get().filter(now -> now.phase() == phase).isPresent() ? 1 : 0);
         }
+    }
+
+    /// Exports the state of the member in its cluster, and the memory of its connections.
+    void bind(
+            Node node,
+            PresentedRelease release,
+            Settings settings,
+            EventLoops eventLoops,
+            PeerTransport peerTransport) {
+        metrics.server.release(release::reported);
+        metrics.server.identify(node.memberId());
+        bind("requests", eventLoops.clientMemory().requests());
+        bind("streams", eventLoops.clientMemory().streams());
+        bind("chunks", eventLoops.clientMemory().chunks());
+        bind("waiting", eventLoops.clientMemory().waiting());
+        var unsentRefusals = eventLoops.clientMemory().unsentRefusals();
+        metrics.memory.follow("unsent", ClientMemory.UNSENT_BYTES, eventLoops.unsent()::get, unsentRefusals::count);
+        var connections = eventLoops.limit();
+        metrics.memory.follow("connections", connections.limitBytes(), connections::usedBytes, connections::pauses);
+        metrics.memory.followPool(eventLoops.heapPool().limitBytes(), eventLoops.heapPool()::usedBytes);
+        metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
+        metrics.learners.isLearner.follow(() -> node.isLearner() ? 1 : 0);
+        metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);
+        metrics.server.clusterVersion(() -> majorMinor(node.clusterVersion()));
+        metrics.mvcc.currentRevision.follow(node::revision);
+        metrics.v2.follow(() -> node.v2().store().stats());
+        metrics.server.authRevision.follow(node::authRevision);
+        if (settings.get(MemberSetting.AUTOPILOT)) {
+            for (var action : AutopilotAction.values()) {
+                var _ = metrics.cluster.autopilotActions(action.label());
+            }
+        }
+        Settings.gateStages().forEach((name, stage) -> metrics.cluster.featureGate(name, stage, settings.gate(name)));
+        metrics.cluster.follow(
+                node.memberId(),
+                () -> node.members().stream().map(Member::id).toList(),
+                peerId -> peerTransport.activeSince(peerId).isPresent(),
+                () -> node.alarms().stream()
+                        .map(alarm -> new ClusterMetrics.Alarm(
+                                alarm.getMemberID(), alarm.getAlarm().name()))
+                        .toList());
+    }
+
+    private void bind(String name, MemoryBudget budget) {
+        metrics.memory.follow(name, budget.limitBytes(), budget::usedBytes, budget::refusals);
+    }
+
+    /// Returns the major and minor version, such as `3.3` for `3.3.0`, or an empty string if the version is undecided.
+    private static String majorMinor(String version) {
+        int last = version.lastIndexOf('.');
+        return last < 0 ? "" : version.substring(0, last);
     }
 
     /// Returns the number of keys, which the index provides without a scan.

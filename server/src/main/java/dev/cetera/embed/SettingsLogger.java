@@ -6,11 +6,13 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.config.Retention;
 import dev.cetera.config.Settings;
+import dev.cetera.config.Url;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
@@ -18,8 +20,35 @@ import java.util.concurrent.TimeUnit;
 /// Tokens and credentials are left out. Stateless.
 final class SettingsLogger {
     private static final Log LOG = Log.of("embed");
+    private static final Log MEMBER_LOG = Log.of("etcdserver");
 
     private SettingsLogger() {}
+
+    /// Logs the main settings one to a line, before the data directory is opened.
+    static void logSummary(Config config, Version release) {
+        var raft = config.raft();
+        MEMBER_LOG.info("name = " + config.name());
+        MEMBER_LOG.info("data dir = " + config.dataDir());
+        MEMBER_LOG.info("member dir = " + Path.of(config.dataDir(), "member"));
+        if (config.walDir() != null) {
+            MEMBER_LOG.info("dedicated WAL dir = " + config.walDir());
+        }
+        MEMBER_LOG.info("heartbeat = " + raft.heartbeatMillis() + "ms");
+        MEMBER_LOG.info("election = " + raft.electionMillis() + "ms");
+        MEMBER_LOG.info("snapshot count = "
+                + Long.toUnsignedString(
+                        new ReleaseDefaults(config.settings(), release).snapshotCount(raft.snapshotCount())));
+        MEMBER_LOG.info("advertise client URLs = " + join(config.addresses().advertiseClient()));
+        if (DiskMember.isNew(config) && config.clustering().beginning() == Clustering.Beginning.FOUND) {
+            MEMBER_LOG.info(
+                    "initial advertise peer URLs = " + join(config.addresses().advertisePeer()));
+            MEMBER_LOG.info("initial cluster = " + config.bootstrap().initialCluster());
+        }
+    }
+
+    private static String join(List<Url> urls) {
+        return String.join(",", urls.stream().map(Url::toString).toList());
+    }
 
     /// @param initialized whether the member had a WAL before this start
     static void log(Config config, Version release, boolean initialized) {

@@ -17,7 +17,7 @@ public final class Standalone {
 
     /// Returns whether the member has no WAL yet, and therefore bootstraps or joins a cluster.
     public static boolean isNew(Config config) {
-        return Cetera.isNew(config);
+        return DiskMember.isNew(config);
     }
 
     /// Returns the release that a member with this configuration will most likely present.

@@ -1,0 +1,356 @@
+package dev.cetera.embed;
+
+import dev.cetera.config.Clustering.Beginning;
+import dev.cetera.config.Config;
+import dev.cetera.config.Config.MetricsDetail;
+import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Url;
+import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.listener.HttpListener;
+import dev.cetera.logs.Log;
+import dev.cetera.logs.LogLevel;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.net.BindFailure;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.node.Node;
+import dev.cetera.node.StartException;
+import dev.cetera.node.bootstrap.FirstStart;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.interceptor.CertificateAuth;
+import dev.cetera.rpc.service.Services;
+import dev.cetera.version.Feature;
+import dev.cetera.version.PresentedRelease;
+import io.grpc.HandlerRegistry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Starts a member and its ports, and stops them, each in the required order.
+///
+/// Thread-safe; [#close] is idempotent.
+final class MemberServer {
+    private static final Log LOG = Log.of("embed");
+    private static final Log MEMBER_LOG = Log.of("etcdserver");
+    private static final String STOPPING = "the member is stopping";
+
+    private final Config config;
+    private final PresentedRelease release;
+    private final Metrics metrics;
+    private final EventLoops eventLoops;
+    private final List<HttpListener> metricsListeners = new ArrayList<>();
+    private final CompletableFuture<Void> serving = new CompletableFuture<>();
+
+    // Each is null until the start has got that far.
+    private volatile @Nullable PeerPort peerPort;
+    private volatile @Nullable ClientPort clientPort;
+    private volatile NodeFactory.@Nullable Running member;
+
+    /// Null if the member has a WAL from an earlier start.
+    private volatile @Nullable FirstStart firstStart;
+
+    /// Null until the member is ready, and if it does not warm up.
+    private volatile @Nullable WarmUp warmUp;
+
+    /// Whether the member may still decide to warm up before it serves, or is doing so.
+    private volatile boolean delaysClients;
+
+    private volatile boolean closed;
+
+    MemberServer(Config config, Supplier<EventLoops> eventLoops) {
+        this.config = config;
+        this.release = new PresentedRelease(DiskMember.estimateRelease(config));
+        this.metrics = new Metrics(
+                config.metrics() == MetricsDetail.EXTENSIVE ? Metrics.Detail.WITH_DURATIONS : Metrics.Detail.BASIC);
+        this.eventLoops = eventLoops.get();
+    }
+
+    /// Starts the member, or releases everything if that fails.
+    void start(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal, WarmUp.Limits warmUpLimits)
+            throws IOException {
+        try {
+            open(factory, logLevel, cause -> reportFatal(cause, fatal), warmUpLimits);
+        } catch (Throwable failed) { // includes Errors, such as from an incompatible gRPC on the class path
+            close(true);
+            undoFirstStart();
+            throw failed;
+        }
+    }
+
+    /// Removes what a first start created after [#open] has failed. No peer or client has seen this member at that
+    /// point.
+    private void undoFirstStart() {
+        var first = firstStart;
+        if (first != null && member != null) {
+            first.removeFiles();
+        } else if (first != null) {
+            first.removeEmptyDirectories();
+        }
+    }
+
+    private void open(
+            NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal, WarmUp.Limits warmUpLimits)
+            throws IOException {
+        firstStart = DiskMember.firstStart(config);
+        boolean isNew = DiskMember.isNew(config);
+        boolean bootstraps = isNew && config.clustering().beginning() == Beginning.FOUND;
+        delaysClients = warmsUp() && !bootstraps;
+        var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
+        var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
+        var peers = new PeerPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
+        peerPort = peers;
+        var clients = new ClientPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
+        clientPort = clients;
+        if (isNew && isSingleMember()) {
+            // Clients of a single member cannot fail over, and a refused connection would cost them a reconnect
+            // backoff.
+            clients.tryListen();
+        }
+        SettingsLogger.logSummary(config, release.get());
+        var access = new NodeFactory.PeerAccess(
+                peers.transport(), peers.client(), release, () -> listenUnlessDelayed(clients, peers));
+        var running = factory.start(config, metrics, access, fatal);
+        member = running;
+        var node = running.node();
+        peers.identifyAs(node);
+        SettingsLogger.log(config, release.get(), !isNew); // only now is the release certain
+        running.join(eventLoops.heapPool());
+        new MetricsBinder(metrics).bind(node, release, config.settings(), eventLoops, peers.transport());
+        listeners.certificateExpiries().forEach(metrics.files::followCertificate);
+        listeners.logClientTls();
+        serveMetrics(listeners, node);
+        var services = new Services(node, limits, metrics, running.services(), certificates(), running.interceptor());
+        if (FeatureGate.STOP_GRPC_SERVICE_ON_DEFRAG.isOn(config.settings())) {
+            services.reportDefragmentation();
+        }
+        var registry = clients.register(services, node);
+        peers.serve(running, services);
+        // Disconnect clients, because open watches would keep reporting the diverged revisions.
+        var _ = running.diverged().thenRun(clients::disconnect);
+        var _ = running.ready()
+                .thenCompose(_ -> warmUp(node, peers, listeners, warmUpLimits))
+                .thenRun(() -> serve(running, clients, registry, logLevel))
+                .whenComplete((_, failed) -> {
+                    if (failed != null) {
+                        var cause = failed instanceof CompletionException ? failed.getCause() : failed;
+                        fatal.accept(cause);
+                    }
+                });
+    }
+
+    /// The default of the flag applies only to the server program, which sets it.
+    private boolean warmsUp() {
+        return config.settings().isSet(MemberSetting.WARM_UP)
+                && config.settings().get(MemberSetting.WARM_UP);
+    }
+
+    /// Starts the warm-up, if there is one, and returns a future that completes when the member should serve.
+    private CompletableFuture<Void> warmUp(Node node, PeerPort peers, Listeners listeners, WarmUp.Limits limits) {
+        if (!warmsUp()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var shape = new ScratchCluster.Shape(
+                release.get(),
+                node.members().size() > 1,
+                !config.addresses().listenClient().stream().allMatch(Url::isSecure),
+                listeners.tlsInUse());
+        var started = new WarmUp(
+                limits,
+                shape,
+                () -> delaysClients && peers.hasQuorumWithout(node),
+                () -> metrics.grpc.unaryRequests() + node.revision());
+        warmUp = started;
+        if (closed) {
+            started.stop(STOPPING);
+        }
+        return started.start();
+    }
+
+    /// Connections that are accepted during a warm-up would wait for it, instead of moving to another member.
+    private void listenUnlessDelayed(ClientPort clients, PeerPort peers) {
+        var running = member;
+        if (!delaysClients || (running != null && !peers.hasQuorumWithout(running.node()))) {
+            clients.tryListen();
+        }
+    }
+
+    /// Reports a fatal error on a new thread. The callback may wait for [#close], which joins the member's threads,
+    /// possibly including this one.
+    private void reportFatal(Throwable cause, Consumer<Throwable> fatal) {
+        try {
+            Thread.ofPlatform().daemon(true).name("end").start(() -> {
+                try {
+                    var running = member;
+                    JoinStep.recordFailure(
+                            config,
+                            cause,
+                            running == null ? List.of() : running.node().members());
+                    undoRejectedStart(cause);
+                } finally {
+                    fatal.accept(cause);
+                }
+            });
+        } catch (OutOfMemoryError _) { // thrown when a thread cannot be created
+            fatal.accept(cause);
+        }
+        failServing(cause);
+    }
+
+    /// Cleans up if a new member turns out not to belong to its cluster. The disk is healthy in that case, so
+    /// closing is safe.
+    private void undoRejectedStart(Throwable cause) {
+        var first = firstStart;
+        if (first != null && cause instanceof StartException) {
+            // Wait for the future to fail, so that `close` does not fail it with a different cause.
+            var _ = serving.exceptionally(_ -> null).join();
+            close(true);
+            first.removeFilesIfUnused();
+        }
+    }
+
+    /// Fails the serving future unless it has completed. Uses a new thread because dependent actions may block, as
+    /// in [#serve].
+    private void failServing(Throwable cause) {
+        Thread.ofVirtual().name("serving").start(() -> serving.completeExceptionally(cause));
+    }
+
+    private void serve(
+            NodeFactory.Running running, ClientPort clients, HandlerRegistry registry, Consumer<LogLevel> logLevel) {
+        if (closed) {
+            return;
+        }
+        try {
+            clients.serve(running, registry, logLevel);
+        } catch (BindFailure failed) {
+            throw new CompletionException(failed);
+        }
+        delaysClients = false;
+        clients.logServing();
+        // Dependent actions may block, and this is the apply thread.
+        Thread.ofVirtual().name("serving").start(() -> serving.complete(null));
+    }
+
+    /// Returns whether a trusted CA makes client certificates mandatory. Always true until the data directory is
+    /// open, because the release is only an estimate before that.
+    private boolean trustedCaRequiresCerts() {
+        return member == null || Feature.TRUSTED_CA_REQUIRES_CERTS.in(release.get());
+    }
+
+    /// Serves the metrics URLs immediately, before clients are served, so that monitoring can observe a member
+    /// without a leader.
+    private void serveMetrics(Listeners listeners, Node node) throws IOException {
+        for (var url : config.addresses().listenMetrics()) {
+            var port = HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT);
+            metricsListeners.add(port);
+            port.serve(OpsRoutes.metrics(node, metrics, () -> delaysClients));
+            LOG.info("listening for metrics on " + url);
+        }
+    }
+
+    /// Clients are identified by their certificate's common name only if client certificates are required.
+    private CertificateAuth certificates() {
+        return TlsSettings.identifiesClients(config) ? CertificateAuth.NAME : CertificateAuth.IGNORE;
+    }
+
+    boolean isSingleMember() {
+        return !config.settings().get(MemberSetting.AUTOPILOT)
+                && Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
+                        .allMatch(entry -> entry.startsWith(config.name() + "="));
+    }
+
+    ClientPort clientPort() {
+        return Objects.requireNonNull(clientPort);
+    }
+
+    long memberId() {
+        return Objects.requireNonNull(member).node().memberId();
+    }
+
+    Metrics metrics() {
+        return metrics;
+    }
+
+    CompletableFuture<Void> serving() {
+        return serving;
+    }
+
+    /// See [Cetera#close].
+    ///
+    /// @param gracefully whether to transfer leadership and wait for the calls in progress
+    synchronized void close(boolean gracefully) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        var warming = warmUp;
+        if (warming != null) {
+            warming.stop(STOPPING);
+        }
+        // Defer any interrupt until the end. Otherwise the steps below would abort and leak ports and threads.
+        boolean interrupted = false;
+        try {
+            if (gracefully) {
+                stopServing();
+            } else if (clientPort != null) {
+                clientPort.close();
+            }
+        } catch (InterruptedException _) {
+            interrupted = true;
+            if (clientPort != null) {
+                clientPort.close();
+            }
+        }
+        interrupted |= Thread.interrupted();
+        try {
+            if (member != null) {
+                member.close();
+            }
+        } catch (IOException failed) {
+            MEMBER_LOG.error("failed to stop gracefully (" + failed.getMessage() + ")");
+        } catch (InterruptedException _) {
+            interrupted = true;
+        } finally {
+            interrupted |= Thread.interrupted();
+            closeNetwork();
+            if (warming != null) {
+                warming.awaitEnd();
+            }
+            failServing(new IOException("the member was closed"));
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private void stopServing() throws InterruptedException {
+        // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
+        handOver();
+        if (clientPort != null) {
+            clientPort.drain();
+        }
+        // The first transfer may have failed, or this member may have been reelected since.
+        handOver();
+    }
+
+    private void handOver() throws InterruptedException {
+        if (member != null) {
+            member.handOver();
+        }
+    }
+
+    private void closeNetwork() {
+        if (peerPort != null) {
+            peerPort.close();
+        }
+        metricsListeners.forEach(HttpListener::close);
+        eventLoops.close();
+    }
+}

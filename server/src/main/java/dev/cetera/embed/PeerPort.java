@@ -1,0 +1,133 @@
+package dev.cetera.embed;
+
+import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Url;
+import dev.cetera.listener.MuxListener;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.node.JoinCredentials;
+import dev.cetera.node.Node;
+import dev.cetera.peer.api.AutopilotEndpoints;
+import dev.cetera.peer.api.PeerEndpoints;
+import dev.cetera.peer.client.HttpPeerClient;
+import dev.cetera.peer.rafthttp.PeerOptions;
+import dev.cetera.peer.rafthttp.PeerTransport;
+import dev.cetera.rpc.service.Services;
+import dev.cetera.tls.ClientTls;
+import dev.cetera.version.PresentedRelease;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// A member's peer listeners, with the transport and the client through which it reaches other members. Thread-safe.
+final class PeerPort implements AutoCloseable {
+    private static final Log LOG = Log.of("embed");
+
+    private final Listeners listeners;
+    private final ClientTls tls;
+    private final PeerTransport transport;
+    private final HttpPeerClient client;
+    private final MuxListener port;
+
+    /// 0 until the member has started.
+    private final AtomicLong clusterId = new AtomicLong();
+
+    /// Binds the peer URLs. Requests are served after [#serve].
+    PeerPort(
+            Config config,
+            PresentedRelease release,
+            Metrics metrics,
+            EventLoops eventLoops,
+            Listeners listeners,
+            int maxMessageBytes)
+            throws IOException {
+        var source = listeners.source();
+        if (source != null) {
+            eventLoops.dialFrom(source);
+        }
+        this.listeners = listeners;
+        this.tls = listeners.dialing();
+        var peerTransport = new PeerTransport(eventLoops, tls, options(config, release), metrics, TimeSource.system());
+        this.transport = peerTransport;
+        this.client = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), clusterId::get);
+        client.dialClientUrlsWith(listeners::dialingClientUrls);
+        client.reportClusterCaWith(listeners::clusterCa);
+        try {
+            this.port = MuxListener.forMembers(
+                    eventLoops,
+                    listeners.peers(),
+                    maxMessageBytes,
+                    DiskMember.isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT,
+                    release,
+                    () -> List.of(peerTransport.newHandler()),
+                    ConnectionTimeouts.DEFAULT);
+        } catch (Throwable failure) {
+            transport.close();
+            client.close();
+            throw failure;
+        }
+        for (var url : config.addresses().listenPeer()) {
+            LOG.info("listening for peers on " + url);
+        }
+    }
+
+    private static PeerOptions options(Config config, PresentedRelease release) {
+        var advertised =
+                config.addresses().advertisePeer().stream().map(Url::toString).toList();
+        return PeerOptions.of(advertised, config.raft().electionMillis() * 1_000_000)
+                .withRelease(release)
+                .withTimeouts(
+                        config.settings().get(MemberSetting.RAFT_READ_TIMEOUT),
+                        config.settings().get(MemberSetting.RAFT_WRITE_TIMEOUT));
+    }
+
+    PeerTransport transport() {
+        return transport;
+    }
+
+    HttpPeerClient client() {
+        return client;
+    }
+
+    /// Makes requests to peers carry the IDs of the member, once it has started.
+    void identifyAs(Node node) {
+        clusterId.set(node.clusterId());
+        client.identifyAs(node.memberId());
+    }
+
+    /// Serves the peers' requests and starts the exchange of raft messages.
+    void serve(NodeFactory.Running member, Services services) throws IOException {
+        var node = member.node();
+        var clientTls = listeners.remoteClientTls();
+        port.serve(
+                services,
+                PeerEndpoints.router(node, tls::certificateRejection)
+                        .with(AutopilotEndpoints.routes(
+                                node,
+                                request -> new JoinCredentials(
+                                        listeners.verifiesPeers(),
+                                        () -> JoinSignatures.rejection(clientTls, request)))));
+        transport.start(member.inbound());
+    }
+
+    /// Returns whether another member leads, and a quorum without this member is connected.
+    boolean hasQuorumWithout(Node node) {
+        var voters = node.members().stream().filter(each -> !each.learner()).toList();
+        long connected = voters.stream()
+                .filter(voter -> voter.id() != node.memberId()
+                        && transport.activeSince(voter.id()).isPresent())
+                .count();
+        return node.hasLeader() && !node.isLeader() && connected > voters.size() / 2;
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+        client.close();
+        port.close();
+    }
+}
