@@ -85,9 +85,7 @@ final class AuthProbes {
             compare(
                     authorization.leaseRenew(lease) == null,
                     authModel.allows(
-                            end,
-                            this::attached,
-                            host.engine().state().membership().version()),
+                            end, this::attached, host.state().membership().version()),
                     user,
                     () -> "keep alive lease " + lease);
         }
@@ -102,9 +100,7 @@ final class AuthProbes {
             compare(
                     authorization.request(request) == null,
                     authModel.allows(
-                            request,
-                            this::attached,
-                            host.engine().state().membership().version()),
+                            request, this::attached, host.state().membership().version()),
                     user,
                     () -> "request " + kind.getName());
         }

@@ -106,14 +106,12 @@ final class AutopilotDeployment {
         return processes.stream()
                 .map(process -> process.host)
                 .filter(Host::leads)
-                .max(Comparator.comparingLong(
-                        host -> host.engine().state().status().term()));
+                .max(Comparator.comparingLong(host -> host.state().status().term()));
     }
 
     /// Returns the leader's member list, or an empty one.
     List<Member> members() {
-        return leader().map(host -> host.engine().state().membership().members())
-                .orElse(List.of());
+        return leader().map(host -> host.state().membership().members()).orElse(List.of());
     }
 
     /// Returns the leader's member list or, without a leader, that of the member which has applied most.
@@ -121,9 +119,8 @@ final class AutopilotDeployment {
         return leader().or(() -> where(invariants::isIntact).stream()
                         .map(process -> process.host)
                         .filter(Host::isUp)
-                        .max(Comparator.comparingLong(
-                                host -> host.engine().state().appliedIndex())))
-                .map(host -> host.engine().state().membership().members())
+                        .max(Comparator.comparingLong(host -> host.state().appliedIndex())))
+                .map(host -> host.state().membership().members())
                 .orElse(List.of());
     }
 
@@ -134,7 +131,7 @@ final class AutopilotDeployment {
             if (!process.serves()) {
                 return false;
             }
-            var membership = process.host.engine().state().membership();
+            var membership = process.host.state().membership();
             return membership.members().size() == all.size()
                     && all.stream().allMatch(other -> {
                         var member = membership.member(other.host.memberId());

@@ -200,7 +200,7 @@ final class AutopilotOperator {
                 () -> commands.remove(id),
                 () -> deployment
                         .leader()
-                        .filter(leader -> leader.engine().state().membership().isRemoved(id))
+                        .filter(leader -> leader.state().membership().isRemoved(id))
                         .isPresent(),
                 () -> procedure.after(4_000, () -> {
                     ReferenceLog.check(

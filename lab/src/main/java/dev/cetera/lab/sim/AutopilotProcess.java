@@ -166,7 +166,7 @@ final class AutopilotProcess {
         }
         return host
                 + (serving ? " sees " : " does not serve, and sees ")
-                + host.engine().state().membership().members().stream()
+                + host.state().membership().members().stream()
                         .map(member -> (member.learner() ? "learner " : "") + member.name() + member.peerUrls())
                         .toList();
     }
@@ -324,7 +324,7 @@ final class AutopilotProcess {
             if (joiner != null) {
                 joiner.learn(List.of(startedWith.peerUrl()));
             } else if (peer.clusterId() == host.clusterId()
-                    && peer.engine().state().membership().isRemoved(host.memberId())) {
+                    && peer.state().membership().isRemoved(host.memberId())) {
                 engine.receiver().removed();
             }
         }
@@ -369,8 +369,8 @@ final class AutopilotProcess {
         @Override
         public void stepped(Host host) {
             deployment.invariants.inspect(AutopilotProcess.this);
-            if (host.leads() && !host.engine().state().membership().members().equals(members)) {
-                members = host.engine().state().membership().members();
+            if (host.leads() && !host.state().membership().members().equals(members)) {
+                members = host.state().membership().members();
                 world.stepTaken(AutopilotProcess.this);
             }
         }
@@ -451,7 +451,7 @@ final class AutopilotProcess {
                         host.disk(),
                         host.config(),
                         String.valueOf(failure.getMessage()),
-                        host.engine().state().membership().members());
+                        host.state().membership().members());
             } catch (IOException | SimulatedCrash failed) {
                 world.trace.add(host.name, "cannot record its damage:", String.valueOf(failed.getMessage()));
             }

@@ -351,7 +351,7 @@ public final class ClusterSimulation {
         }
         return hosts.stream()
                         .filter(host -> host.isUp() && referenceLog.members().contains(host.memberId()))
-                        .map(host -> host.engine().state().config().autoUpgradeRelease())
+                        .map(host -> host.state().config().autoUpgradeRelease())
                         .allMatch(limit -> limit != null && limit.withoutPatch().equals(target))
                 && upgradesAutomatically;
     }
@@ -499,7 +499,7 @@ public final class ClusterSimulation {
                 probes.inspect(host);
                 watchAuthProbes.inspect(host);
                 finalChecks.inspect(host);
-                referenceLog.applied(host.engine().state().appliedIndex());
+                referenceLog.applied(host.state().appliedIndex());
             } catch (MalformedException damaged) {
                 throw ReferenceLog.broken(host + " has a damaged log: " + damaged);
             }
@@ -511,7 +511,7 @@ public final class ClusterSimulation {
             for (var other : hosts.subList(0, initialMembers)) {
                 var peer = network.at(Host.peerUrl(other.name));
                 if (peer != null && network.connects(initialMember, peer)) {
-                    var member = peer.engine().state().membership().member(initialMember.memberId());
+                    var member = peer.state().membership().member(initialMember.memberId());
                     if (member == null || member.clientUrls().isEmpty()) {
                         return false;
                     }
@@ -621,7 +621,7 @@ public final class ClusterSimulation {
                             no.from(),
                             no.term(),
                             no.index(),
-                            from.engine().state().status().lastIndex(),
+                            from.state().status().lastIndex(),
                             0)
                     : message;
         }

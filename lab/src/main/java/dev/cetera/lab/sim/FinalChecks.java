@@ -115,7 +115,7 @@ final class FinalChecks {
     List<Host> members() {
         return hosts.stream()
                 .filter(host -> host.isUp()
-                        && referenceLog.members().contains(host.engine().state().memberId()))
+                        && referenceLog.members().contains(host.state().memberId()))
                 .toList();
     }
 
@@ -216,8 +216,7 @@ final class FinalChecks {
                 return host + " has applied " + engine.state().appliedIndex() + ": "
                         + engine.state().status();
             }
-            if (engine.state().status().leader()
-                    != leaders.getFirst().engine().state().memberId()) {
+            if (engine.state().status().leader() != leaders.getFirst().state().memberId()) {
                 return host + " follows " + engine.state().status().leader();
             }
             if (host.services() == null) {
@@ -277,13 +276,11 @@ final class FinalChecks {
             return host + " has " + bytes + " bytes after its newest snapshot";
         }
         // A leader retains entries for a follower that has just installed a snapshot.
-        long inMemory = host.engine().state().status().lastIndex()
-                - host.engine().state().firstIndexInMemory()
-                + 1;
+        long inMemory = host.state().status().lastIndex() - host.state().firstIndexInMemory() + 1;
         if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
             return host + " has " + inMemory + " entries in memory, although a snapshot covers most of them";
         }
-        if (host.engine().state().status().leader() == host.engine().state().memberId()
+        if (host.state().status().leader() == host.state().memberId()
                 && inMemory > simLimits.logLimits().catchUpEntries()) {
             return host + " leads, and has " + inMemory + " entries in memory that all members have";
         }
@@ -373,7 +370,7 @@ final class FinalChecks {
             referenceLog.checkAll(host, referenceLog.lastIndex());
             var backend = host.engine().machine().backend();
             backend.commit();
-            var fault = BackendInvariants.fault(backend, host.engine().state().membership());
+            var fault = BackendInvariants.fault(backend, host.state().membership());
             ReferenceLog.check(fault.isEmpty(), () -> host + " has an invalid backend: " + fault.orElse(""));
             digests.add(ReplicaConsistency.of(host.name, backend));
             checkMemberList(host);
@@ -462,7 +459,7 @@ final class FinalChecks {
 
     /// Describes unfinished work or unreleased resources of an idle member, or returns null.
     private @Nullable String leakedResources(Host host) throws IOException {
-        var conf = host.engine().state().confState();
+        var conf = host.state().confState();
         if (!Set.copyOf(conf.voters()).equals(referenceLog.members())) {
             return host + " has the voters " + conf + ", not " + referenceLog.members();
         }

@@ -11,6 +11,7 @@ import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.engine.Timers;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.request.LocalNode;
@@ -298,6 +299,10 @@ final class Host implements SimChannel.Target {
 
     boolean wasFull() {
         return wasFull;
+    }
+
+    MemberState state() {
+        return engine().state();
     }
 
     Engine engine() {

@@ -158,7 +158,7 @@ final class Invariants implements LogView.Listener {
                 continue;
             }
             host.log().follow();
-            for (long index = host.engine().state().appliedIndex() + 1; index < change.index(); index++) {
+            for (long index = host.state().appliedIndex() + 1; index < change.index(); index++) {
                 checkApplied(host, host.log().entry(index), "takes " + change);
             }
             if (change.index() > lastChange) {
@@ -171,7 +171,7 @@ final class Invariants implements LogView.Listener {
     /// Checks that a member does not campaign while it has a committed but unapplied configuration change, for the
     /// same reason. Its WAL may lag its memory, so committed entries come from the reference log.
     private void checkCandidate(Host host, Message.VoteRequest request) {
-        var status = host.engine().state().status();
+        var status = host.state().status();
         boolean isCampaigning = request.campaign() == Message.Campaign.PRE_VOTE
                 ? status.role() == Role.PRE_CANDIDATE && status.term() == request.term() - 1
                 : status.role() == Role.CANDIDATE && status.term() == request.term();
@@ -180,11 +180,11 @@ final class Invariants implements LogView.Listener {
         }
         // A learner that does not know of its promotion campaigns when it refuses its vote to a shorter log.
         ReferenceLog.check(
-                !host.engine().state().membership().isLearner(status.id())
+                !host.state().membership().isLearner(status.id())
                         || !referenceLog.learners().contains(status.id()),
                 () -> host + " is a learner that was not promoted, and campaigns in term " + request.term());
         long known = Math.min(status.commit(), referenceLog.lastIndex());
-        for (long index = host.engine().state().appliedIndex() + 1; index <= known; index++) {
+        for (long index = host.state().appliedIndex() + 1; index <= known; index++) {
             checkApplied(host, referenceLog.entry(index), "campaigns in term " + request.term());
         }
         criticalPoints.campaigns(host);
@@ -270,9 +270,9 @@ final class Invariants implements LogView.Listener {
     /// Checks that a restarted member uses the membership as of its snapshot's index or, from cluster version 3.6
     /// on, its backend's.
     private void checkVoters(Host host) {
-        long index = Math.max(
-                host.engine().state().appliedIndex(), host.engine().machine().membershipIndex());
-        var voters = host.engine().state().confState().voters();
+        long index =
+                Math.max(host.state().appliedIndex(), host.engine().machine().membershipIndex());
+        var voters = host.state().confState().voters();
         ReferenceLog.check(
                 index > referenceLog.lastIndex() || Set.copyOf(voters).equals(referenceLog.votersAt(index)),
                 () -> host + " starts at entry " + index + " with the voters " + voters + ", not "
@@ -281,7 +281,7 @@ final class Invariants implements LogView.Listener {
 
     /// Checks that a restarted member still has the votes and entries that it reported before.
     private void checkDurability(Host host) {
-        long member = host.engine().state().memberId();
+        long member = host.state().memberId();
         var log = host.log();
         long term = log.hardState().term();
         long voted = lastVoted.getOrDefault(member, 0L);
@@ -318,16 +318,14 @@ final class Invariants implements LogView.Listener {
             checkVoters(host);
         }
         checkCommitted(host, now);
+        ReferenceLog.check(!host.state().sawDifference(), () -> host + " finds a difference between healthy members");
         ReferenceLog.check(
-                !host.engine().state().sawDifference(), () -> host + " finds a difference between healthy members");
-        ReferenceLog.check(
-                Collections.disjoint(host.engine().state().confState().voters(), referenceLog.learners()),
-                () -> host + " counts the vote of a learner: "
-                        + host.engine().state().confState());
+                Collections.disjoint(host.state().confState().voters(), referenceLog.learners()),
+                () -> host + " counts the vote of a learner: " + host.state().confState());
         checkLeader(host, now);
         checkLeaderHearsQuorum(host, now);
         checkLeaderWrites(host, now);
-        long applied = host.engine().state().appliedIndex();
+        long applied = host.state().appliedIndex();
         if (applied != now.applied) {
             long before = now.applied;
             ReferenceLog.check(applied > before, () -> host + " had applied " + before + ", and now " + applied);
@@ -345,7 +343,7 @@ final class Invariants implements LogView.Listener {
 
     private void checkCommitted(Host host, CheckedPrefix now) throws IOException, MalformedException {
         var log = host.log();
-        long known = Math.max(log.hardState().commit(), host.engine().state().appliedIndex());
+        long known = Math.max(log.hardState().commit(), host.state().appliedIndex());
         for (long index = Math.max(now.checked, log.baseIndex()) + 1; index <= known; index++) {
             var entry = log.entry(index);
             if (entry == null) {
@@ -370,7 +368,7 @@ final class Invariants implements LogView.Listener {
                 other.log().follow();
                 var theirs = other.log().entry(entry.index());
                 if (other.log().baseIndex() < entry.index() && !entry.equals(theirs)) {
-                    lacking.add(other.engine().state().memberId());
+                    lacking.add(other.state().memberId());
                 }
             }
         }
@@ -387,8 +385,8 @@ final class Invariants implements LogView.Listener {
 
     /// Checks that a leader steps down if it does not hear from a quorum.
     private void checkLeaderHearsQuorum(Host host, CheckedPrefix now) {
-        var status = host.engine().state().status();
-        var voters = host.engine().state().confState().voters();
+        var status = host.state().status();
+        var voters = host.state().confState().voters();
         if (status.role() != Role.LEADER || status.term() != now.term || !voters.equals(now.voters)) {
             now.leadsSince = eventQueue.now();
             now.term = status.term();
@@ -411,7 +409,7 @@ final class Invariants implements LogView.Listener {
 
     /// Checks that a leader with peers steps down if it cannot write to its WAL.
     private void checkLeaderWrites(Host host, CheckedPrefix now) {
-        var status = host.engine().state().status();
+        var status = host.state().status();
         long onDisk = host.log().lastIndex();
         boolean waits = status.role() == Role.LEADER && status.lastIndex() > onDisk && now.voters.size() > 1;
         if (!waits || onDisk != now.onDisk) {
@@ -428,16 +426,16 @@ final class Invariants implements LogView.Listener {
     /// Checks Election Safety and Leader Completeness: each term has one leader, which has all entries committed in
     /// earlier terms.
     private void checkLeader(Host host, CheckedPrefix now) {
-        var status = host.engine().state().status();
+        var status = host.state().status();
         if (status.role() != Role.LEADER || status.term() == now.leads) {
             return;
         }
         now.leads = status.term();
         newestTerm = Math.max(newestTerm, status.term());
         trace.add(host.name, "leads term", status.term());
-        var other = leaders.putIfAbsent(status.term(), host.engine().state().memberId());
+        var other = leaders.putIfAbsent(status.term(), host.state().memberId());
         ReferenceLog.check(
-                other == null || other == host.engine().state().memberId(),
+                other == null || other == host.state().memberId(),
                 () -> host + " and " + Long.toHexString(other) + " both lead term " + status.term());
         criticalPoints.elected(host);
         var log = host.log();

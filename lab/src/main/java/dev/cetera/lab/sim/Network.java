@@ -174,7 +174,7 @@ final class Network {
     /// or from a snapshot.
     void checkAddresses(Host host) {
         var known = Objects.requireNonNull(outgoings.get(host)).known;
-        var wanted = addresses(host.engine().state().membership());
+        var wanted = addresses(host.state().membership());
         ReferenceLog.check(
                 known.equals(wanted),
                 () -> host + " dials its peers at " + known + ", but its membership has " + wanted);

@@ -88,7 +88,7 @@ final class QuiescentScenarios {
     /// Renews a lease that has a short checkpoint, then transfers leadership.
     private void renewCheckpointed() throws Exception {
         var leader = leader();
-        if (!Feature.LEASE_CHECKPOINTS.in(leader.engine().state().membership().version())) {
+        if (!Feature.LEASE_CHECKPOINTS.in(leader.state().membership().version())) {
             return;
         }
         var next = allBut(leader).getFirst();
@@ -241,12 +241,12 @@ final class QuiescentScenarios {
     /// the power failure that follows, which exposes writes deferred until the next request.
     private void keepLeaderWithoutMinority() throws Exception {
         var leader = leader();
-        long term = leader.engine().state().status().term();
+        long term = leader.state().status().term();
         isolateMinority(allBut(leader));
         eventQueue.runUntil(eventQueue.now() + QUIET);
         finalChecks.await(() -> transferPending ? "a failed MoveLeader gets no response" : null);
         ReferenceLog.check(
-                leader.leads() && leader.engine().state().status().term() == term,
+                leader.leads() && leader.state().status().term() == term,
                 () -> leader + " lost leadership of term " + term + " despite a connected quorum");
         network.heal();
     }

@@ -52,7 +52,7 @@ final class ReadProbes {
 
     /// Records a member's applied index after one of its steps.
     void inspect(Host host) {
-        applied = Math.max(applied, host.engine().state().appliedIndex());
+        applied = Math.max(applied, host.state().appliedIndex());
     }
 
     void end() {
@@ -91,9 +91,9 @@ final class ReadProbes {
                     () -> host + " would read at " + index + ", and " + minIndex
                             + " was applied before the read began");
             ReferenceLog.check(
-                    index <= host.engine().state().appliedIndex(),
+                    index <= host.state().appliedIndex(),
                     () -> host + " would read at " + index + ", and has applied "
-                            + host.engine().state().appliedIndex());
+                            + host.state().appliedIndex());
         }
 
         @Override

@@ -104,9 +104,9 @@ final class ReleaseChanges {
         for (var host : hosts) {
             boolean listed = host.isUp()
                     && response.getMembersList().stream().anyMatch(member -> member.getID() == host.memberId());
-            if (listed && host.engine().state().appliedIndex() > 0) {
+            if (listed && host.state().appliedIndex() > 0) {
                 long base = host.log().baseIndex();
-                long first = host.engine().state().firstIndex();
+                long first = host.state().firstIndex();
                 ReferenceLog.check(
                         base >= lastChange && first > lastChange,
                         () -> "the change of release at entry " + lastChange + " is complete, but " + host

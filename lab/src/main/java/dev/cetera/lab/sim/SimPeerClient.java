@@ -113,7 +113,7 @@ final class SimPeerClient implements PeerClient {
     private CompletableFuture<Versions> versionsAt(String peerUrl) {
         return send(peerUrl, (peer, response) -> {
             // Omit the program name, so that members propose plaintext passwords, as the reference log expects.
-            response.complete(peer.engine().state().versions().withProgram(""));
+            response.complete(peer.state().versions().withProgram(""));
         });
     }
 
@@ -122,8 +122,7 @@ final class SimPeerClient implements PeerClient {
         return send(
                 peerUrl,
                 (peer, response) -> response.complete(new ClusterView(
-                        peer.engine().state().clusterId(),
-                        peer.engine().state().membership().members())));
+                        peer.state().clusterId(), peer.state().membership().members())));
     }
 
     @Override
@@ -193,13 +192,13 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<Progress> progress(Member member) {
         return send(member.peerUrls().getFirst(), (peer, response) -> {
-            if (peer.engine().state().memberId() != member.id()) {
+            if (peer.state().memberId() != member.id()) {
                 return;
             }
             // As in etcd's metrics, the index and the revisions are sampled at different times, in either order.
-            var first = peer.engine().state().progress();
+            var first = peer.state().progress();
             peer.soon(peer.life(), network.delay(peer, sender), () -> {
-                var second = peer.engine().state().progress();
+                var second = peer.state().progress();
                 response.complete(
                         first.index() % 2 == 0
                                 ? new Progress(second.index(), first.revision(), first.authRevision())

@@ -73,7 +73,7 @@ final class V2Clients {
         closeWatch();
         hosts.stream()
                 .filter(V2Clients::serves)
-                .max(Comparator.comparingLong(host -> host.engine().state().appliedIndex()))
+                .max(Comparator.comparingLong(host -> host.state().appliedIndex()))
                 .ifPresent(host -> {
                     checker.finish(openWatch(host).watcher.startIndex());
                     closeWatch();

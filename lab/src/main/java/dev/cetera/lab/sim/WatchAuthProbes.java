@@ -95,7 +95,7 @@ final class WatchAuthProbes {
 
     /// Tracks whether a member has a leader, after one of its steps.
     void inspect(Host host) {
-        if (host.engine().state().status().leader() != 0) {
+        if (host.state().status().leader() != 0) {
             if (leaderless.remove(host) != null) {
                 ledSince.put(host, eventQueue.now());
             }

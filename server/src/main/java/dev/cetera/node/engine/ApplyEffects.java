@@ -32,51 +32,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Dispatches the effects of applied entries to the rest of the member. Confined to the "apply" loop.
-final class ApplyEffects implements Applier.Effects {
+record ApplyEffects(
+        Loops loops,
+        RaftTransport transport,
+        TimeSource time,
+        long memberId,
+        StateMachine machine,
+        Supplier<Status> status,
+        BooleanSupplier hasBacklog,
+        List<Member> remotes,
+        LinearizableReads reads,
+        Proposer proposer,
+        BackgroundTasks backgroundTasks,
+        RemovalHandler removalHandler,
+        Metrics metrics)
+        implements Applier.Effects {
     private static final Log LOG = Log.of("etcdserver");
-
-    private final Loops loops;
-    private final RaftTransport transport;
-    private final TimeSource time;
-    private final long memberId;
-    private final StateMachine machine;
-    private final Supplier<Status> status;
-    private final BooleanSupplier hasBacklog;
-    private final List<Member> remotes;
-    private final LinearizableReads reads;
-    private final Proposer proposer;
-    private final BackgroundTasks backgroundTasks;
-    private final RemovalHandler removalHandler;
-    private final Metrics metrics;
-
-    ApplyEffects(
-            Loops loops,
-            RaftTransport transport,
-            TimeSource time,
-            long memberId,
-            StateMachine machine,
-            Supplier<Status> status,
-            BooleanSupplier hasBacklog,
-            List<Member> remotes,
-            LinearizableReads reads,
-            Proposer proposer,
-            BackgroundTasks backgroundTasks,
-            RemovalHandler removalHandler,
-            Metrics metrics) {
-        this.loops = loops;
-        this.transport = transport;
-        this.time = time;
-        this.memberId = memberId;
-        this.machine = machine;
-        this.status = status;
-        this.hasBacklog = hasBacklog;
-        this.remotes = remotes;
-        this.reads = reads;
-        this.proposer = proposer;
-        this.backgroundTasks = backgroundTasks;
-        this.removalHandler = removalHandler;
-        this.metrics = metrics;
-    }
 
     @Override
     public void applied(long index) {

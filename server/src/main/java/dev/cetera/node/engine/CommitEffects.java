@@ -14,32 +14,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Dispatches the effects of a backend commit or a snapshot. Confined to the "bolt" loop, except [#unreadable].
-final class CommitEffects implements Committer.Effects {
-    private final Loops loops;
-    private final RaftTransport transport;
-    private final PendingSnapshots pendingSnapshots;
-    private final Supplier<Wal.SnapshotMark> counted;
-    private final Runnable snapshotFailed;
-    private final Consumer<Throwable> fatal;
-
-    /// Creates the effects.
-    ///
-    /// @param counted returns the newest snapshot that the WAL records
-    /// @param fatal called with an error after which the member cannot safely continue
-    CommitEffects(
-            Loops loops,
-            RaftTransport transport,
-            PendingSnapshots pendingSnapshots,
-            Supplier<Wal.SnapshotMark> counted,
-            Runnable snapshotFailed,
-            Consumer<Throwable> fatal) {
-        this.loops = loops;
-        this.transport = transport;
-        this.pendingSnapshots = pendingSnapshots;
-        this.counted = counted;
-        this.snapshotFailed = snapshotFailed;
-        this.fatal = fatal;
-    }
+///
+/// @param newestSnapshot returns the newest snapshot that the WAL records
+/// @param fatal called with an error after which the member cannot safely continue
+record CommitEffects(
+        Loops loops,
+        RaftTransport transport,
+        PendingSnapshots pendingSnapshots,
+        Supplier<Wal.SnapshotMark> newestSnapshot,
+        Runnable snapshotFailed,
+        Consumer<Throwable> fatal)
+        implements Committer.Effects {
 
     @Override
     public void committed() {
@@ -80,6 +65,6 @@ final class CommitEffects implements Committer.Effects {
 
     @Override
     public Wal.SnapshotMark counted() {
-        return counted.get();
+        return newestSnapshot.get();
     }
 }

@@ -23,34 +23,16 @@ import dev.cetera.raft.Status;
 import java.util.List;
 
 /// Dispatches the raft loop's output to the rest of the member. Confined to the "raft" loop.
-final class RaftEffects implements RaftLoop.Effects {
-    private final Loops loops;
-    private final RaftTransport transport;
-    private final TimeSource time;
-    private final Proposer proposer;
-    private final TimeoutClassifier timeoutClassifier;
-    private final LeaderTransfers transfers;
-    private final PendingSnapshots pendingSnapshots;
-    private final Metrics metrics;
-
-    RaftEffects(
-            Loops loops,
-            RaftTransport transport,
-            TimeSource time,
-            Proposer proposer,
-            TimeoutClassifier timeoutClassifier,
-            LeaderTransfers transfers,
-            PendingSnapshots pendingSnapshots,
-            Metrics metrics) {
-        this.loops = loops;
-        this.transport = transport;
-        this.time = time;
-        this.proposer = proposer;
-        this.timeoutClassifier = timeoutClassifier;
-        this.transfers = transfers;
-        this.pendingSnapshots = pendingSnapshots;
-        this.metrics = metrics;
-    }
+record RaftEffects(
+        Loops loops,
+        RaftTransport transport,
+        TimeSource time,
+        Proposer proposer,
+        TimeoutClassifier timeoutClassifier,
+        LeaderTransfers transfers,
+        PendingSnapshots pendingSnapshots,
+        Metrics metrics)
+        implements RaftLoop.Effects {
 
     @Override
     public void send(List<Message> messages) {

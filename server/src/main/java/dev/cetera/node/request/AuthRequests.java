@@ -37,35 +37,20 @@ import org.jspecify.annotations.Nullable;
 /// format is used. From cluster version 3.5 on, the entry always carries the hash.
 ///
 /// Thread-safe: stateless.
-final class AuthRequests {
+///
+/// @param work the executor that hashes passwords
+record AuthRequests(
+        MemberState state,
+        PasswordHasher passwordHasher,
+        RaftRequests requests,
+        PeerVersions peerVersions,
+        BlockingExecutor work) {
     /// Read and write access to all keys.
     private static final AuthRoleGetResponse ROOT_ROLE = AuthRoleGetResponse.newBuilder()
             .addPerm(Permission.newBuilder()
                     .setPermType(Permission.Type.READWRITE)
                     .setRangeEnd(ByteString.copyFrom(new byte[1])))
             .build();
-
-    private final MemberState state;
-    private final PasswordHasher passwordHasher;
-    private final RaftRequests requests;
-    private final BlockingExecutor work;
-    private final PeerVersions peerVersions;
-
-    /// Creates the handler.
-    ///
-    /// @param work the executor that hashes passwords
-    AuthRequests(
-            MemberState state,
-            PasswordHasher passwordHasher,
-            RaftRequests requests,
-            PeerVersions peerVersions,
-            BlockingExecutor work) {
-        this.state = state;
-        this.passwordHasher = passwordHasher;
-        this.requests = requests;
-        this.work = work;
-        this.peerVersions = peerVersions;
-    }
 
     /// Proposes a user or role request if the caller is authorized.
     ///

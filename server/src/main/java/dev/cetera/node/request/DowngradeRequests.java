@@ -17,16 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Handles etcd's Downgrade call. It only records the target; the leader then lowers the cluster version, and ends the
 /// downgrade when all members have restarted at the target. After a cancellation, the members restore the version in
 /// the background. Thread-safe: stateless.
-final class DowngradeRequests {
-    private final MemberState state;
-    private final Proposer proposer;
-    private final RaftRequests requests;
-
-    DowngradeRequests(MemberState state, Proposer proposer, RaftRequests requests) {
-        this.state = state;
-        this.proposer = proposer;
-        this.requests = requests;
-    }
+record DowngradeRequests(MemberState state, Proposer proposer, RaftRequests requests) {
 
     void downgrade(Authorizer authorizer, DowngradeRequest request, Callback<DowngradeResponse> callback) {
         requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {

@@ -30,37 +30,19 @@ import java.util.function.LongSupplier;
 import java.util.stream.StreamSupport;
 
 /// Handles lease requests. Thread-safe: stateless.
-final class LeaseRequests {
+record LeaseRequests(
+        StateMachine machine,
+        LeaseRouter leaseRouter,
+        SortMemory sortMemory,
+        LongSupplier leaseIds,
+        RaftRequests requests,
+        PeerVersions peerVersions,
+        BlockingExecutor work) {
     /// The heap that a key of a response uses while that is built, excluding its bytes.
     private static final long LISTED_KEY_BYTES = 80;
 
     /// A key is in the list, in the message and in its encoding.
     private static final int LISTED_KEY_COPIES = 3;
-
-    private final StateMachine machine;
-    private final LeaseRouter leaseRouter;
-    private final SortMemory sortMemory;
-    private final LongSupplier leaseIds;
-    private final RaftRequests requests;
-    private final BlockingExecutor work;
-    private final PeerVersions peerVersions;
-
-    LeaseRequests(
-            StateMachine machine,
-            LeaseRouter leaseRouter,
-            SortMemory sortMemory,
-            LongSupplier leaseIds,
-            RaftRequests requests,
-            PeerVersions peerVersions,
-            BlockingExecutor work) {
-        this.machine = machine;
-        this.leaseRouter = leaseRouter;
-        this.sortMemory = sortMemory;
-        this.leaseIds = leaseIds;
-        this.requests = requests;
-        this.work = work;
-        this.peerVersions = peerVersions;
-    }
 
     void grant(Authorizer authorizer, LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
         var complete = request.getID() != 0

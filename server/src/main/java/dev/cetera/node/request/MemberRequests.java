@@ -34,21 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// member, when it is applied.
 ///
 /// Thread-safe; no method blocks.
-final class MemberRequests {
-    private final MemberState state;
-    private final RaftRequests requests;
-    private final MemberConfig config;
-    private final RaftTransport transport;
-    private final TimeSource time;
-
-    MemberRequests(
-            MemberState state, RaftRequests requests, MemberConfig config, RaftTransport transport, TimeSource time) {
-        this.state = state;
-        this.requests = requests;
-        this.config = config;
-        this.transport = transport;
-        this.time = time;
-    }
+record MemberRequests(
+        MemberState state, RaftRequests requests, MemberConfig config, RaftTransport transport, TimeSource time) {
 
     static List<Member> list(Membership now) {
         return now.members().stream().map(MemberRequests::message).toList();

@@ -12,16 +12,7 @@ import java.util.function.Predicate;
 /// no version.
 ///
 /// Thread-safe: stateless.
-final class PeerVersions {
-    private final MemberState state;
-    private final RaftTransport transport;
-    private final PeerClient peerClient;
-
-    PeerVersions(MemberState state, RaftTransport transport, PeerClient peerClient) {
-        this.state = state;
-        this.transport = transport;
-        this.peerClient = peerClient;
-    }
+record PeerVersions(MemberState state, RaftTransport transport, PeerClient peerClient) {
 
     /// Returns whether every other member's report satisfies the predicate.
     CompletableFuture<Boolean> all(Predicate<PeerClient.Versions> predicate) {

@@ -13,7 +13,6 @@ import dev.cetera.node.StageListener;
 import dev.cetera.node.engine.Consensus;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.ConfChange;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -21,21 +20,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Submits client requests to raft and returns typed responses. Thread-safe: stateless.
-final class RaftRequests {
+record RaftRequests(Proposer proposer, Consensus consensus, TimeSource time, Metrics metrics) {
     /// The maximum number of attempts for a request if the auth revision changes while it is in flight.
     private static final int MAX_ATTEMPTS = 5;
-
-    private final Proposer proposer;
-    private final Consensus consensus;
-    private final TimeSource time;
-    private final Metrics metrics;
-
-    RaftRequests(Proposer proposer, Consensus consensus, NodeEnvironment environment) {
-        this.proposer = proposer;
-        this.consensus = consensus;
-        this.time = environment.time();
-        this.metrics = environment.metrics();
-    }
 
     /// Proposes a request if the caller is authorized.
     ///

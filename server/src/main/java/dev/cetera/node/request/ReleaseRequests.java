@@ -20,20 +20,8 @@ import java.util.Map;
 
 /// Handles the call behind `ceteractl cluster upgrade` and `downgrade`: each call takes at most one step of the
 /// [ReleasePlan]. Any voter can serve it, whether the leader runs etcd or Cetera. Thread-safe: stateless.
-final class ReleaseRequests {
+record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader releaseUpgrader, RaftRequests requests) {
     private static final Log LOG = Log.of("etcdserver");
-
-    private final MemberState state;
-    private final Proposer proposer;
-    private final ReleaseUpgrader releaseUpgrader;
-    private final RaftRequests requests;
-
-    ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader releaseUpgrader, RaftRequests requests) {
-        this.state = state;
-        this.proposer = proposer;
-        this.releaseUpgrader = releaseUpgrader;
-        this.requests = requests;
-    }
 
     void change(Authorizer authorizer, ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
         var release = Releases.named(request.getTarget());

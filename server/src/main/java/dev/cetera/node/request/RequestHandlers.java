@@ -42,7 +42,7 @@ record RequestHandlers(
         var environment = engine.environment();
         var proposer = engine.proposer();
         var tasks = engine.tasks();
-        var requests = new RaftRequests(proposer, engine.consensus(), environment);
+        var requests = new RaftRequests(proposer, engine.consensus(), environment.time(), environment.metrics());
         var peerVersions = new PeerVersions(state, environment.link(), environment.peers());
         var autopilot = config.settings().get(MemberSetting.AUTOPILOT)
                 ? new Autopilot(engine, passwords, maintenance, keyHashes)

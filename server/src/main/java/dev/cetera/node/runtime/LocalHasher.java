@@ -22,20 +22,9 @@ import java.util.concurrent.CompletableFuture;
 /// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
 ///
 /// Thread-safe: stateless.
-final class LocalHasher implements CorruptionCheck.LocalState {
+record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor work)
+        implements CorruptionCheck.LocalState {
     private static final Log LOG = Log.of("etcdserver");
-
-    private final MemberState state;
-    private final Consensus consensus;
-    private final Proposer proposer;
-    private final BlockingExecutor work;
-
-    LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor work) {
-        this.state = state;
-        this.consensus = consensus;
-        this.proposer = proposer;
-        this.work = work;
-    }
 
     @Override
     public CompletableFuture<KvHash> hash() {

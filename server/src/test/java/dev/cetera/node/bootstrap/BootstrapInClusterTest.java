@@ -115,14 +115,14 @@ class BootstrapInClusterTest {
             var joins = newcomer(cluster, THREE + ",d=http://d:2380");
             joins.start();
             assertThat(joins.id()).isEqualTo(77);
-            assertThat(joins.engine().state().clusterId())
-                    .isEqualTo(cluster.leader().engine().state().clusterId());
+            assertThat(joins.state().clusterId())
+                    .isEqualTo(cluster.leader().state().clusterId());
             assertThat(joins.remotes).extracting(Member::id).hasSize(3).doesNotContain(77L);
 
             cluster.untilLed();
             assertThat(joins.get("key")).isEqualTo("value");
             cluster.pass(200);
-            assertThat(cluster.leader().engine().state().membership().member(77))
+            assertThat(cluster.leader().state().membership().member(77))
                     .satisfies(member -> assertThat(member.name()).isEqualTo("d"));
         }
     }
@@ -212,7 +212,7 @@ class BootstrapInClusterTest {
             assertThatThrownBy(fewer::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageStartingWith("error validating peerURLs {ClusterID:"
-                            + Long.toHexString(cluster.leader().engine().state().clusterId()) + " Members:[&{ID:")
+                            + Long.toHexString(cluster.leader().state().clusterId()) + " Members:[&{ID:")
                     .hasMessageContaining(
                             "&{ID:4d RaftAttributes:{PeerURLs:[http://d:2380]} Attributes:{Name: ClientURLs:[]}}")
                     .hasMessageEndingWith("] RemovedMemberIDs:[]}: member count is unequal");
@@ -267,7 +267,7 @@ class BootstrapInClusterTest {
             cluster.cutOff(survivor);
             survivor.put("key", "uncommitted");
             survivor.turn();
-            long clusterId = survivor.engine().state().clusterId();
+            long clusterId = survivor.state().clusterId();
             long id = survivor.id();
             for (var one : cluster.all.values()) {
                 one.stop();
@@ -278,10 +278,10 @@ class BootstrapInClusterTest {
             cluster.untilLed();
 
             assertThat(survivor.id()).isEqualTo(id);
-            assertThat(survivor.engine().state().clusterId()).isEqualTo(clusterId);
+            assertThat(survivor.state().clusterId()).isEqualTo(clusterId);
             assertThat(survivor.get("key")).isEqualTo("value");
-            assertThat(survivor.engine().state().membership().ids()).containsExactly(id);
-            assertThat(survivor.engine().state().confState().voters()).containsExactly(id);
+            assertThat(survivor.state().membership().ids()).containsExactly(id);
+            assertThat(survivor.state().confState().voters()).containsExactly(id);
             var more = survivor.put("more", "value");
             cluster.settle();
             assertThat(more.values).hasSize(1);
@@ -290,7 +290,7 @@ class BootstrapInClusterTest {
             survivor.config = survivor.config.withClustering(Clustering.DEFAULTS);
             survivor.start();
             cluster.untilLed();
-            assertThat(survivor.engine().state().membership().ids()).containsExactly(id);
+            assertThat(survivor.state().membership().ids()).containsExactly(id);
             assertThat(survivor.get("more")).isEqualTo("value");
         }
     }
@@ -319,7 +319,7 @@ class BootstrapInClusterTest {
             survivor.start();
             cluster.untilLed();
 
-            assertThat(survivor.engine().state().confState().voters()).containsExactlyInAnyOrder(survivor.id(), 77L);
+            assertThat(survivor.state().confState().voters()).containsExactlyInAnyOrder(survivor.id(), 77L);
         }
     }
 
@@ -338,7 +338,7 @@ class BootstrapInClusterTest {
             cluster.one("d").kill();
             cluster.untilLed();
 
-            assertThat(survivor.engine().state().confState().voters()).containsExactly(survivor.id());
+            assertThat(survivor.state().confState().voters()).containsExactly(survivor.id());
         }
     }
 
@@ -357,7 +357,7 @@ class BootstrapInClusterTest {
             cluster.one("d").kill();
             cluster.untilLed();
 
-            assertThat(survivor.engine().state().confState().voters()).containsExactly(survivor.id());
+            assertThat(survivor.state().confState().voters()).containsExactly(survivor.id());
         }
     }
 
@@ -484,7 +484,7 @@ class BootstrapInClusterTest {
             stopWithOlderLog(cluster, survivor);
             survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
             joinsWithAllKeys(cluster, survivor);
-            assertThat(survivor.engine().state().membership().ids()).containsExactlyInAnyOrder(survivor.id(), 77L);
+            assertThat(survivor.state().membership().ids()).containsExactlyInAnyOrder(survivor.id(), 77L);
         }
     }
 

@@ -96,7 +96,7 @@ class BackpressureTest {
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                         .setAlarm(AlarmType.NOSPACE)
-                        .setMemberID(leader.engine().state().memberId())));
+                        .setMemberID(leader.state().memberId())));
         cluster.settle();
 
         assertThat(raised.values).hasSize(1);

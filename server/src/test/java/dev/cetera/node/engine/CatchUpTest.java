@@ -71,7 +71,7 @@ class CatchUpTest {
     }
 
     private static long entriesInMemory(One one) {
-        return one.engine().state().status().lastIndex() - one.engine().state().firstIndexInMemory() + 1;
+        return one.state().status().lastIndex() - one.state().firstIndexInMemory() + 1;
     }
 
     private void assertCatchesUp(One behind, int snapshots) throws Exception {
@@ -250,8 +250,8 @@ class CatchUpTest {
         var busy = start(PLENTY);
         busy.stuck.add(Stage.APPLY);
         write(300);
-        assertThat(busy.engine().state().status().lastIndex())
-                .isEqualTo(cluster.leader().engine().state().status().lastIndex());
+        assertThat(busy.state().status().lastIndex())
+                .isEqualTo(cluster.leader().state().status().lastIndex());
         assertThat(entriesInMemory(busy)).isLessThan(12);
         busy.stuck.clear();
         cluster.settle();
@@ -289,13 +289,13 @@ class CatchUpTest {
         var busy = start(PLENTY);
         busy.stuck.add(Stage.APPLY);
         write(100);
-        long term = busy.engine().state().status().term();
+        long term = busy.state().status().term();
         cluster.cutOff(busy);
         cluster.pass(3_500);
-        assertThat(busy.engine().state().status().leader()).isNotZero();
-        assertThat(busy.engine().state().status().term()).isEqualTo(term);
+        assertThat(busy.state().status().leader()).isNotZero();
+        assertThat(busy.state().status().term()).isEqualTo(term);
         cluster.pass(2_000);
-        assertThat(busy.engine().state().status().leader()).isZero();
+        assertThat(busy.state().status().leader()).isZero();
     }
 
     @Test

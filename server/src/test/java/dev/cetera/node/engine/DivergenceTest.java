@@ -28,7 +28,7 @@ class DivergenceTest {
 
     private static List<String> diverged(InMemoryCluster cluster) {
         return cluster.all.values().stream()
-                .filter(one -> one.engine().state().divergence() != null)
+                .filter(one -> one.state().divergence() != null)
                 .map(one -> one.name)
                 .toList();
     }
@@ -43,7 +43,7 @@ class DivergenceTest {
             cluster.pass(DETECTION_MILLIS);
 
             assertThat(diverged(cluster)).containsExactly(odd.name);
-            assertThat(odd.engine().state().divergence()).contains("this member has revision 4 ", "has revision 3 ");
+            assertThat(odd.state().divergence()).contains("this member has revision 4 ", "has revision 3 ");
             assertThat(cluster.leader()).isNotSameAs(odd);
         }
     }
@@ -64,7 +64,7 @@ class DivergenceTest {
             }
 
             assertThat(diverged(cluster)).containsExactly(odd.name);
-            assertThat(odd.engine().state().divergence()).contains("auth revision 1 ", "auth revision 2 ");
+            assertThat(odd.state().divergence()).contains("auth revision 1 ", "auth revision 2 ");
         }
     }
 

@@ -101,6 +101,10 @@ public final class InMemoryCluster implements AutoCloseable {
             return Objects.requireNonNull(engine, "not running");
         }
 
+        public MemberState state() {
+            return engine().state();
+        }
+
         /// The member's operations, with blocking work on the test's thread.
         public Node node() {
             return new LocalNode(engine(), new BlockingExecutor(Runnable::run, fatal::add));
@@ -404,7 +408,7 @@ public final class InMemoryCluster implements AutoCloseable {
     public One leader() {
         return leaders().stream()
                 .max(java.util.Comparator.comparingLong(
-                        one -> one.engine().state().status().term()))
+                        one -> one.state().status().term()))
                 .orElseThrow(() -> new AssertionError("nobody leads"));
     }
 
@@ -550,7 +554,7 @@ public final class InMemoryCluster implements AutoCloseable {
                 return silence ? new CompletableFuture<>() : nobody();
             }
             if (reportsTruly) {
-                var own = one.engine().state().versions();
+                var own = one.state().versions();
                 var fixed = fixedReleases.get(member.id());
                 return CompletableFuture.completedFuture(
                         fixed != null ? new Versions(fixed, own.cluster()) : own.withProgram(program));
@@ -564,7 +568,7 @@ public final class InMemoryCluster implements AutoCloseable {
             var one = reachable(member);
             return one == null
                     ? nobody()
-                    : CompletableFuture.completedFuture(one.engine().state().progress());
+                    : CompletableFuture.completedFuture(one.state().progress());
         }
 
         @Override
@@ -572,8 +576,7 @@ public final class InMemoryCluster implements AutoCloseable {
             for (var one : all.values()) {
                 if (one.engine != null && one.peerUrl.equals(peerUrl)) {
                     return CompletableFuture.completedFuture(new ClusterView(
-                            one.engine().state().clusterId(),
-                            one.engine().state().membership().members()));
+                            one.state().clusterId(), one.state().membership().members()));
                 }
             }
             return nobody();

@@ -27,10 +27,10 @@ class LeadershipTest {
             cluster.pass(100);
             for (var one : cluster.all.values()) {
                 assertThat(one.get("key")).isEqualTo("value");
-                assertThat(one.engine().state().membership().members())
+                assertThat(one.state().membership().members())
                         .extracting(dev.cetera.cluster.Member::name)
                         .containsExactlyInAnyOrder("a", "b", "c");
-                assertThat(one.engine().state().membership().version()).hasToString("3.3.0");
+                assertThat(one.state().membership().version()).hasToString("3.3.0");
                 assertThat(one.published).isEqualTo(1);
             }
         }
@@ -54,11 +54,11 @@ class LeadershipTest {
             cluster.one("a").start();
             cluster.one("b").start();
             cluster.untilLed();
-            assertThat(cluster.leader().engine().state().membership().version()).hasToString("3.0.0");
+            assertThat(cluster.leader().state().membership().version()).hasToString("3.0.0");
             cluster.one("c").start();
             cluster.untilLed();
             cluster.settle();
-            assertThat(cluster.one("c").engine().state().membership().version()).hasToString("3.3.0");
+            assertThat(cluster.one("c").state().membership().version()).hasToString("3.3.0");
         }
     }
 
@@ -80,7 +80,7 @@ class LeadershipTest {
 
             old.start();
             cluster.untilLed();
-            assertThat(old.engine().state().status().role()).isEqualTo(Role.FOLLOWER);
+            assertThat(old.state().status().role()).isEqualTo(Role.FOLLOWER);
             assertThat(old.get("other")).isEqualTo("value");
         }
     }
@@ -162,12 +162,12 @@ class LeadershipTest {
             cluster.untilLed();
             var hung = cluster.follower();
             hung.stuck.add(Engine.Stage.WAL);
-            long before = hung.engine().state().status().lastIndex();
+            long before = hung.state().status().lastIndex();
             for (int i = 1; i <= 100; i++) {
                 cluster.leader().put("key", "x".repeat(1_000) + i);
                 cluster.pass(100);
             }
-            assertThat(hung.engine().state().status().lastIndex() - before).isBetween(5L, 15L);
+            assertThat(hung.state().status().lastIndex() - before).isBetween(5L, 15L);
 
             hung.stuck.clear();
             cluster.pass(1_000);
@@ -214,7 +214,7 @@ class LeadershipTest {
                 full.put("key", "x".repeat(1_000));
                 commitAndPass(cluster, 100);
             }
-            assertThat(full.engine().state().status().role()).isEqualTo(Role.FOLLOWER);
+            assertThat(full.state().status().role()).isEqualTo(Role.FOLLOWER);
             var put = cluster.leader().put("key", "value");
             commitAndPass(cluster, 100);
             assertThat(put.values).hasSize(1);
@@ -342,13 +342,13 @@ class LeadershipTest {
     void ticksThatPileUpWhileTheLoopIsBusyCountOnce() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            long term = follower.engine().state().status().term();
+            long term = follower.state().status().term();
             for (int i = 0; i < 200; i++) {
                 follower.engine().timers().tick();
             }
             cluster.settle();
-            assertThat(follower.engine().state().status().term()).isEqualTo(term);
-            assertThat(follower.engine().state().status().leader())
+            assertThat(follower.state().status().term()).isEqualTo(term);
+            assertThat(follower.state().status().leader())
                     .isEqualTo(cluster.leader().id());
         }
     }
@@ -358,13 +358,13 @@ class LeadershipTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
-            long term = leader.engine().state().status().term();
+            long term = leader.state().status().term();
             follower.paused = true;
             cluster.pass(10_000);
             follower.paused = false;
             cluster.pass(1_000);
             assertThat(leader.leads()).isTrue();
-            assertThat(leader.engine().state().status().term()).isEqualTo(term);
+            assertThat(leader.state().status().term()).isEqualTo(term);
         }
     }
 
@@ -373,7 +373,7 @@ class LeadershipTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
-            long term = leader.engine().state().status().term();
+            long term = leader.state().status().term();
             follower.kill();
             cluster.pass(1_000);
             follower.start();
@@ -382,7 +382,7 @@ class LeadershipTest {
             cluster.heal();
             cluster.pass(5_000);
             assertThat(leader.leads()).isTrue();
-            assertThat(leader.engine().state().status().term()).isEqualTo(term);
+            assertThat(leader.state().status().term()).isEqualTo(term);
         }
     }
 
@@ -390,14 +390,14 @@ class LeadershipTest {
     void aStartingMemberThatCanSendButNotYetReceiveDoesNotDisturbTheLeader() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            long term = cluster.leader().engine().state().status().term();
+            long term = cluster.leader().state().status().term();
             follower.kill();
             follower.start();
             cluster.passOnly(way -> way.to() != follower);
             cluster.pass(4_000);
             cluster.heal();
             cluster.pass(5_000);
-            assertThat(cluster.leader().engine().state().status().term()).isEqualTo(term);
+            assertThat(cluster.leader().state().status().term()).isEqualTo(term);
         }
     }
 
@@ -415,7 +415,7 @@ class LeadershipTest {
             cluster.pass(3_000);
             var put = follower.put("key", "value");
             cluster.settle();
-            assertThat(follower.engine().state().status().leader()).isZero();
+            assertThat(follower.state().status().leader()).isZero();
             assertThat(put.isOpen()).isTrue();
 
             cluster.heal();
@@ -566,7 +566,7 @@ class LeadershipTest {
             var put = leader.put("key", "value");
             cluster.time.advance(7_000);
             leader.engine().timers().sweep();
-            assertThat(leader.engine().state().status().role()).isEqualTo(Role.LEADER);
+            assertThat(leader.state().status().role()).isEqualTo(Role.LEADER);
             assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT_CONNECTION_LOST);
         }
     }
@@ -620,7 +620,7 @@ class LeadershipTest {
                 assertThat(change.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
                 cluster.pass(8_000);
                 assertThat(cluster.leader().versionOf("key")).isZero();
-                assertThat(cluster.leader().engine().state().membership().ids()).hasSize(3);
+                assertThat(cluster.leader().state().membership().ids()).hasSize(3);
             }
         }
     }

@@ -73,11 +73,11 @@ class LearnersInClusterTest {
             var status = new Kept<StatusResponse>();
             learner.node().status(status);
             assertThat(status.values.getFirst().getIsLearner()).isTrue();
-            assertThat(cluster.leader().engine().state().membership().members()).allMatch(Member::started);
+            assertThat(cluster.leader().state().membership().members()).allMatch(Member::started);
 
             assertThat(promote(cluster, cluster.leader(), learner.id()).values).hasSize(1);
             assertThat(learner.node().isLearner()).isFalse();
-            assertThat(learner.engine().state().confState().voters()).hasSize(2);
+            assertThat(learner.state().confState().voters()).hasSize(2);
         }
     }
 
@@ -118,8 +118,7 @@ class LearnersInClusterTest {
             cluster.leader().node().memberUpdate(request.build(), updated);
             cluster.pass(200);
             assertThat(updated.values).hasSize(1);
-            assertThat(cluster.leader().engine().state().membership().isLearner(id))
-                    .isTrue();
+            assertThat(cluster.leader().state().membership().isLearner(id)).isTrue();
 
             // As etcd proposes it.
             cluster.leader()
@@ -128,8 +127,7 @@ class LearnersInClusterTest {
                     .reconfigure(
                             requestId -> Members.update(requestId, id, List.of("http://d:2380")), Callback.ignoring());
             cluster.pass(200);
-            assertThat(cluster.leader().engine().state().membership().isLearner(id))
-                    .isEqualTo(!release.equals("3.4"));
+            assertThat(cluster.leader().state().membership().isLearner(id)).isEqualTo(!release.equals("3.4"));
         }
     }
 
@@ -173,7 +171,7 @@ class LearnersInClusterTest {
             assertThat(moved.refusals).containsExactly(Refusal.BAD_TRANSFEREE);
             leader.stop();
             cluster.pass(5_000);
-            assertThat(learner.engine().state().status().role()).isEqualTo(Role.FOLLOWER);
+            assertThat(learner.state().status().role()).isEqualTo(Role.FOLLOWER);
         }
     }
 
@@ -190,9 +188,7 @@ class LearnersInClusterTest {
             learner.start();
             cluster.untilLed();
             assertThat(learner.leads()).isTrue();
-            assertThat(learner.engine().state().membership().members())
-                    .singleElement()
-                    .matches(self -> !self.learner());
+            assertThat(learner.state().membership().members()).singleElement().matches(self -> !self.learner());
             assertThat(learner.get("key")).isEqualTo("value");
         }
     }
@@ -209,7 +205,7 @@ class LearnersInClusterTest {
             one.start();
             cluster.untilLed();
 
-            assertThat(one.engine().state().confState().learners()).containsExactly(learner.getID());
+            assertThat(one.state().confState().learners()).containsExactly(learner.getID());
         }
     }
 }

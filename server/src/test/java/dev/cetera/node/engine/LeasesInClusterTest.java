@@ -63,10 +63,10 @@ class LeasesInClusterTest {
             leader.propose(corrupt(AlarmAction.ACTIVATE));
             cluster.pass(1_000);
             assertThat(leader.engine().machine().alarms().list()).hasSize(1);
-            long applied = leader.engine().state().appliedIndex();
+            long applied = leader.state().appliedIndex();
             cluster.pass(10_000);
             assertThat(has(leader, 7)).isTrue();
-            assertThat(leader.engine().state().appliedIndex()).isEqualTo(applied);
+            assertThat(leader.state().appliedIndex()).isEqualTo(applied);
 
             leader.propose(corrupt(AlarmAction.DEACTIVATE));
             cluster.pass(1_000);

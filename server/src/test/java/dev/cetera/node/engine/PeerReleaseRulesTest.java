@@ -58,7 +58,7 @@ class PeerReleaseRulesTest {
             cluster.pass(500);
 
             assertThat(permissions(ours)).isEqualTo(stored);
-            assertThat(ours.engine().state().firstIndex() > 1)
+            assertThat(ours.state().firstIndex() > 1)
                     .as("the entry is dropped from the log")
                     .isEqualTo(dropped);
         }
@@ -76,8 +76,8 @@ class PeerReleaseRulesTest {
             proposeEmptyPermission(cluster, go);
             ours.start();
             cluster.pass(3_000);
-            assertThat(ours.engine().state().status().commit())
-                    .isGreaterThan(ours.engine().state().appliedIndex());
+            assertThat(ours.state().status().commit())
+                    .isGreaterThan(ours.state().appliedIndex());
             assertThat(ours.get("after")).isNull();
 
             cluster.reportsVersion = _ -> true;
@@ -133,7 +133,7 @@ class PeerReleaseRulesTest {
             cluster.settle();
 
             assertThat(ours.node().clusterVersion()).isEqualTo("3.0.0");
-            assertThat(ours.engine().state().usableVersion()).isEqualTo(Version.parse(usable));
+            assertThat(ours.state().usableVersion()).isEqualTo(Version.parse(usable));
             assertThat(ours.get("nested")).isEqualTo("value");
         }
     }

@@ -337,8 +337,7 @@ class ReceivedSnapshotTest {
         member.receive();
         member.settle();
         assertThat(member.told).hasSizeGreaterThan(told);
-        assertThat(member.told.getLast())
-                .isEqualTo(scene.leader().engine().state().membership());
+        assertThat(member.told.getLast()).isEqualTo(scene.leader().state().membership());
     }
 
     // Cluster version and authentication

@@ -41,7 +41,7 @@ class ReconfigurationInClusterTest {
             cluster.pass(100);
             for (var one : cluster.all.values()) {
                 assertThat(one.told.getLast().member(77)).isNotNull();
-                assertThat(one.engine().state().confState().voters()).hasSize(4).contains(77L);
+                assertThat(one.state().confState().voters()).hasSize(4).contains(77L);
             }
         }
     }
@@ -58,7 +58,7 @@ class ReconfigurationInClusterTest {
             assertThat(unknown.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.ID_NOT_FOUND));
             cluster.pass(100);
             for (var one : cluster.all.values()) {
-                assertThat(one.engine().state().confState().voters()).hasSize(3);
+                assertThat(one.state().confState().voters()).hasSize(3);
                 assertThat(one.told).hasSameSizeAs(cluster.one("a").told);
             }
             var put = leader.put("key", "value");
@@ -138,7 +138,7 @@ class ReconfigurationInClusterTest {
     void whoGoesOnAloneAnswersNoReadBeforeItHasAppliedWhatTheOtherMayHaveAcknowledged() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b")) {
             var stays = cluster.leader();
-            long before = stays.engine().state().appliedIndex();
+            long before = stays.state().appliedIndex();
             var reads = new ArrayList<Kept<Long>>();
             stays.meanwhile = () -> {
                 assertThatCode(() -> stays.engine().turn(Engine.Stage.RAFT)).doesNotThrowAnyException();
@@ -179,7 +179,7 @@ class ReconfigurationInClusterTest {
             cluster.heal();
             cluster.pass(3_000);
             assertThat(inTime.values).hasSize(1);
-            assertThat(cluster.leader().engine().state().membership().member(follower.id()))
+            assertThat(cluster.leader().state().membership().member(follower.id()))
                     .satisfies(member -> assertThat(member.peerUrls()).containsExactly("http://y:2380"));
             assertThat(cluster.leader().told.getLast().member(follower.id()))
                     .as("where the leader sends to")
@@ -199,11 +199,9 @@ class ReconfigurationInClusterTest {
             cluster.settle();
             first.kill();
             first.start();
-            assertThat(first.engine().state().appliedIndex())
-                    .as("from a snapshot")
-                    .isGreaterThan(1_000);
-            assertThat(first.engine().state().confState().voters()).containsExactly(first.id());
-            assertThat(first.engine().state().confState().learners()).containsExactly(77L);
+            assertThat(first.state().appliedIndex()).as("from a snapshot").isGreaterThan(1_000);
+            assertThat(first.state().confState().voters()).containsExactly(first.id());
+            assertThat(first.state().confState().learners()).containsExactly(77L);
         }
     }
 

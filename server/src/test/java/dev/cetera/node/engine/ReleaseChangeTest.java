@@ -56,7 +56,7 @@ class ReleaseChangeTest {
     }
 
     private static Version version(One one) {
-        return Objects.requireNonNull(one.engine().state().membership().version());
+        return Objects.requireNonNull(one.state().membership().version());
     }
 
     private static ChangeReleaseRequest.Builder request(InMemoryCluster cluster, String target) {
@@ -81,7 +81,7 @@ class ReleaseChangeTest {
     }
 
     private static void proposeChange(One one, String target) {
-        var request = Members.setVersionIf(one.engine().state().membership(), version(target));
+        var request = Members.setVersionIf(one.state().membership(), version(target));
         one.engine().proposer().proposeInternal(request, Callback.ignoring());
     }
 
@@ -133,7 +133,7 @@ class ReleaseChangeTest {
     private static List<String> versions(InMemoryCluster cluster) {
         return cluster.all.values().stream()
                 .map(one -> version(one).shortText() + "/"
-                        + one.engine().state().reportedRelease().shortText())
+                        + one.state().reportedRelease().shortText())
                 .toList();
     }
 
@@ -155,19 +155,17 @@ class ReleaseChangeTest {
             one.logLimits = one.logLimits.withWalBytes(1 << 20).withSnapshotBytes(1_000);
             one.start();
             cluster.untilLed();
-            long before = one.engine().state().appliedIndex();
+            long before = one.state().appliedIndex();
             change(cluster, "3.4");
             for (int i = 0; i < 20; i++) {
                 one.put("key", "x".repeat(1_000));
                 cluster.settle();
             }
-            long first = one.engine().state().firstIndex();
-            assertThat(first)
-                    .isGreaterThan(before + 1)
-                    .isLessThan(one.engine().state().firstIndexInMemory());
+            long first = one.state().firstIndex();
+            assertThat(first).isGreaterThan(before + 1).isLessThan(one.state().firstIndexInMemory());
 
             var history = new WalHistoryFile(
-                    one.disk, one.config.memberDir(), one.engine().state().appliedIndex(), () -> 0);
+                    one.disk, one.config.memberDir(), one.state().appliedIndex(), () -> 0);
             assertThat(history.floorAtStart()).as("after a restart").isEqualTo(first - 1);
         }
     }
@@ -178,17 +176,15 @@ class ReleaseChangeTest {
         try (var cluster = started(from, THREE)) {
             cluster.leader().put("key", "value");
             cluster.settle();
-            long before = cluster.leader().engine().state().appliedIndex();
+            long before = cluster.leader().state().appliedIndex();
             change(cluster, to);
             for (var one : cluster.all.values()) {
-                assertThat(one.engine().state().release()).isEqualTo(Releases.named(to));
-                assertThat(one.engine().state().firstIndex()).isGreaterThan(before + 1);
+                assertThat(one.state().release()).isEqualTo(Releases.named(to));
+                assertThat(one.state().firstIndex()).isGreaterThan(before + 1);
                 one.kill();
                 one.start();
-                assertThat(one.engine().state().appliedIndex())
-                        .as("the snapshot")
-                        .isGreaterThan(before);
-                assertThat(one.engine().state().release()).isEqualTo(Releases.named(to));
+                assertThat(one.state().appliedIndex()).as("the snapshot").isGreaterThan(before);
+                assertThat(one.state().release()).isEqualTo(Releases.named(to));
                 assertThat(one.get("key")).isEqualTo("value");
                 try (var file = one.engine().machine().backend().snapshot()) {
                     var stored = new StoredCluster(file);
@@ -209,7 +205,7 @@ class ReleaseChangeTest {
     void aDryRunABadTargetAndTheWrongDirectionChangeNothing() throws Exception {
         try (var cluster = started("3.5", ONE)) {
             var leader = cluster.leader();
-            long before = leader.engine().state().appliedIndex();
+            long before = leader.state().appliedIndex();
             assertThat(call(cluster, request(cluster, "3.7").setDryRun(true)).getStep())
                     .isEqualTo("set the cluster version to 3.7");
             assertThat(call(cluster, request(cluster, "3.4").setDowngrade(false))
@@ -218,7 +214,7 @@ class ReleaseChangeTest {
             var unknown = new Kept<ChangeReleaseResponse>();
             leader.node().changeRelease(request(cluster, "3.7").setTarget("3.2").build(), unknown);
             assertThat(unknown.refusals).containsExactly(Refusal.UNKNOWN_RELEASE);
-            assertThat(leader.engine().state().appliedIndex()).isEqualTo(before);
+            assertThat(leader.state().appliedIndex()).isEqualTo(before);
         }
     }
 
@@ -278,12 +274,12 @@ class ReleaseChangeTest {
             one.stuck.add(Engine.Stage.BOLT);
             one.engine().proposer().legacy(id -> v2Put().setID(id).build());
             cluster.settle();
-            assertThat(one.engine().state().readyVersion())
+            assertThat(one.state().readyVersion())
                     .as("etcd would crash at the entry")
                     .isNull();
             restart(cluster, one);
             assertThat(one.engine().machine().v2().hasUserKeys()).isFalse();
-            assertThat(one.engine().state().readyVersion()).isEqualTo(version("3.6"));
+            assertThat(one.state().readyVersion()).isEqualTo(version("3.6"));
         }
     }
 
@@ -295,7 +291,7 @@ class ReleaseChangeTest {
             leader.engine().proposer().reconfigure(id -> Members.add(id, added), Callback.ignoring());
             proposeChange(leader, "3.7");
             cluster.pass(200);
-            assertThat(leader.engine().state().membership().members()).hasSize(4);
+            assertThat(leader.state().membership().members()).hasSize(4);
             assertThat(version(leader)).isEqualTo(version("3.5"));
             assertThat(pending(call(cluster, request(cluster, "3.7")))).containsExactly("does not respond");
             assertThat(version(leader)).isEqualTo(version("3.5"));
@@ -323,7 +319,7 @@ class ReleaseChangeTest {
             behind.stuck.add(Engine.Stage.APPLY);
             call(cluster, request(cluster, "3.5"));
             cluster.pass(9_000);
-            assertThat(behind.engine().state().release()).isEqualTo(Releases.named("3.4"));
+            assertThat(behind.state().release()).isEqualTo(Releases.named("3.4"));
             assertThat(version(cluster.leader())).isEqualTo(version("3.5"));
             assertThat(pending(call(cluster, request(cluster, "3.5")))).containsExactly("is saving a snapshot");
 
@@ -355,11 +351,11 @@ class ReleaseChangeTest {
             cluster.cutOff(behind);
             proposeChange(cluster.leader(), "3.7");
             cluster.pass(500);
-            assertThat(cluster.leader().engine().state().readyVersion()).isNull();
+            assertThat(cluster.leader().state().readyVersion()).isNull();
             cluster.heal();
             cluster.pass(500);
-            assertThat(behind.engine().state().readyVersion()).isEqualTo(version("3.7"));
-            assertThat(cluster.leader().engine().state().readyVersion()).isEqualTo(version("3.7"));
+            assertThat(behind.state().readyVersion()).isEqualTo(version("3.7"));
+            assertThat(cluster.leader().state().readyVersion()).isEqualTo(version("3.7"));
             assertThat(cluster.databasesDelivered).isZero();
         }
     }
@@ -451,7 +447,7 @@ class ReleaseChangeTest {
             restartWithAutoUpgrade(cluster, cluster.one("a"), "latest");
             restartWithAutoUpgrade(cluster, cluster.one("b"), "3.6");
             assertThat(versions(cluster)).containsExactly("3.4/3.7", "3.4/3.6", "3.4/3.4");
-            assertThat(cluster.one("a").engine().state().versions().server())
+            assertThat(cluster.one("a").state().versions().server())
                     .as("what an etcd leader sees")
                     .startsWith("3.4.");
             assertThat(log.lines)

@@ -58,9 +58,9 @@ class ReleaseInClusterTest {
 
     private static void assertPresents(InMemoryCluster cluster, String release) {
         for (var one : cluster.all.values()) {
-            assertThat(one.engine().state().release()).as(one.name).hasToString(release);
-            assertThat(one.engine().state().membership().version())
-                    .isEqualTo(one.engine().state().release().withoutPatch());
+            assertThat(one.state().release()).as(one.name).hasToString(release);
+            assertThat(one.state().membership().version())
+                    .isEqualTo(one.state().release().withoutPatch());
         }
     }
 
@@ -111,7 +111,7 @@ class ReleaseInClusterTest {
                 one.kill();
                 initialRelease(one, release.startsWith("3.3") ? "latest" : "3.3");
                 one.start();
-                assertThat(one.engine().state().release()).hasToString(release);
+                assertThat(one.state().release()).hasToString(release);
             }
             cluster.untilLed();
             cluster.pass(10_000);
@@ -146,7 +146,7 @@ class ReleaseInClusterTest {
             joins.start();
             joins.kill();
             joins.start();
-            assertThat(joins.engine().state().release()).hasToString("3.6.18");
+            assertThat(joins.state().release()).hasToString("3.6.18");
             cluster.untilLed();
             assertPresents(cluster, "3.6.18");
         }
@@ -167,29 +167,28 @@ class ReleaseInClusterTest {
             assertPresents(cluster, "3.7.5");
 
             for (var release : List.of("3.6.18", "3.5.37")) {
-                long before = cluster.leader().engine().state().appliedIndex();
-                var earlier = cluster.leader().engine().state().release();
+                long before = cluster.leader().state().appliedIndex();
+                var earlier = cluster.leader().state().release();
                 assertThat(downgrade(cluster, DowngradeAction.ENABLE, release).values)
                         .hasSize(1);
                 cluster.pass(15_000);
                 assertPresents(cluster, release);
                 for (var one : cluster.all.values()) {
-                    assertThat(one.engine().state().membership().downgradeTarget())
-                            .isNotNull();
-                    assertThat(one.engine().state().reportedRelease()).isEqualTo(earlier);
-                    assertThat(one.engine().state().firstIndex())
+                    assertThat(one.state().membership().downgradeTarget()).isNotNull();
+                    assertThat(one.state().reportedRelease()).isEqualTo(earlier);
+                    assertThat(one.state().firstIndex())
                             .as("entries of the higher version are gone")
                             .isGreaterThan(before);
                     one.kill();
                     one.start();
-                    assertThat(one.engine().state().appliedIndex())
+                    assertThat(one.state().appliedIndex())
                             .as("index of the snapshot")
                             .isGreaterThan(before);
-                    assertThat(one.engine().state().reportedRelease()).hasToString(release);
+                    assertThat(one.state().reportedRelease()).hasToString(release);
                 }
                 cluster.untilLed();
                 cluster.pass(10_000);
-                assertThat(cluster.leader().engine().state().membership().downgradeTarget())
+                assertThat(cluster.leader().state().membership().downgradeTarget())
                         .isNull();
                 assertPresents(cluster, release);
             }
@@ -208,8 +207,8 @@ class ReleaseInClusterTest {
             other.stop();
             other.start();
             cluster.pass(10_000);
-            assertThat(other.engine().state().membership().downgradeTarget()).hasToString("3.5.0");
-            assertThat(other.engine().state().release()).hasToString("3.6.18");
+            assertThat(other.state().membership().downgradeTarget()).hasToString("3.5.0");
+            assertThat(other.state().release()).hasToString("3.6.18");
             assertThat(downgrade(cluster, DowngradeAction.ENABLE, "3.5").refusals)
                     .containsExactly(Refusal.DOWNGRADE_IN_PROGRESS);
 
@@ -257,7 +256,7 @@ class ReleaseInClusterTest {
             cluster.settle();
             leader.stuck.clear();
             cluster.settle();
-            assertThat(indexes).containsExactly(leader.engine().state().appliedIndex());
+            assertThat(indexes).containsExactly(leader.state().appliedIndex());
         }
     }
 
@@ -317,7 +316,7 @@ class ReleaseInClusterTest {
     void aVoterThatTheBackendMarksAsLearnerIsRepaired() throws Exception {
         try (var cluster = started("3.6")) {
             var one = cluster.leader();
-            var self = one.engine().state().membership().members().getFirst();
+            var self = one.state().membership().members().getFirst();
             one.stop();
             edit(
                     one,
@@ -360,7 +359,7 @@ class ReleaseInClusterTest {
             for (int start = 0; start < 2; start++) {
                 one.start();
                 cluster.untilLed();
-                assertThat(one.engine().state().membership().ids()).containsExactly(one.id());
+                assertThat(one.state().membership().ids()).containsExactly(one.id());
                 assertThat(one.get("key")).isEqualTo("value");
                 one.stop();
                 one.config = normal;

@@ -38,8 +38,7 @@ class SnapshotTest {
 
     private static One behind(InMemoryCluster cluster) {
         return cluster.all.values().stream()
-                .min(java.util.Comparator.comparingLong(
-                        one -> one.engine().state().appliedIndex()))
+                .min(java.util.Comparator.comparingLong(one -> one.state().appliedIndex()))
                 .orElseThrow();
     }
 
@@ -51,8 +50,7 @@ class SnapshotTest {
             cluster.pass(3_000);
             assertThat(cluster.databasesDelivered).isEqualTo(1);
             var leader = cluster.leader();
-            assertThat(behind.engine().state().appliedIndex())
-                    .isEqualTo(leader.engine().state().appliedIndex());
+            assertThat(behind.state().appliedIndex()).isEqualTo(leader.state().appliedIndex());
             assertThat(behind.get("key59")).isEqualTo("value59");
             assertThat(behind.get("before")).isEqualTo("1");
             var put = behind.put("after", "2");
@@ -189,23 +187,19 @@ class SnapshotTest {
             cluster.heal();
             cluster.pass(1_000);
             var leader = cluster.leader();
-            long first = leader.engine().state().firstIndex();
+            long first = leader.state().firstIndex();
             many(cluster, 100);
-            assertThat(leader.engine().state().firstIndex())
-                    .as("one is under way")
-                    .isEqualTo(first);
+            assertThat(leader.state().firstIndex()).as("one is under way").isEqualTo(first);
             cluster.databasesHeld = false;
             cluster.pass(1_000);
             assertThat(cluster.databasesDelivered).isEqualTo(1);
             cluster.cutOff(behind);
-            first = leader.engine().state().firstIndex();
+            first = leader.state().firstIndex();
             many(cluster, 100);
-            assertThat(leader.engine().state().firstIndex())
-                    .as("it has just arrived")
-                    .isEqualTo(first);
+            assertThat(leader.state().firstIndex()).as("it has just arrived").isEqualTo(first);
             cluster.pass(31_000);
             many(cluster, 100);
-            assertThat(leader.engine().state().firstIndex()).isGreaterThan(first + 150);
+            assertThat(leader.state().firstIndex()).isGreaterThan(first + 150);
         }
     }
 
@@ -217,12 +211,12 @@ class SnapshotTest {
             cluster.heal();
             cluster.pass(1_000);
             var leader = cluster.leader();
-            long first = leader.engine().state().firstIndex();
+            long first = leader.state().firstIndex();
             for (int i = 0; i < 60; i++) {
                 leader.put("big", "x".repeat(1_000));
                 cluster.settle();
             }
-            assertThat(leader.engine().state().firstIndexInMemory()).isGreaterThan(first + 30);
+            assertThat(leader.state().firstIndexInMemory()).isGreaterThan(first + 30);
             cluster.databasesHeld = false;
             cluster.pass(1_000);
             assertThat(behind.versionOf("big")).isEqualTo(60);
@@ -238,14 +232,14 @@ class SnapshotTest {
                     new LogLimits(1_000, 5_000, 20_000, 1_000_000, 1 << 20, 1 << 20, Long.MAX_VALUE, 1 << 20, 0);
             one.start();
             cluster.pass(1_000);
-            long before = one.engine().state().status().lastIndex();
+            long before = one.state().status().lastIndex();
             for (int i = 0; i < 50; i++) {
                 one.put("big", "x".repeat(1_000));
                 cluster.settle();
             }
-            long last = one.engine().state().status().lastIndex();
+            long last = one.state().status().lastIndex();
             assertThat(last - before).isEqualTo(50);
-            assertThat(last - one.engine().state().firstIndex()).isLessThan(30);
+            assertThat(last - one.state().firstIndex()).isLessThan(30);
             assertThat(one.disk.list(SteppedEngine.SNAP))
                     .as("though 1000 entries may come between two")
                     .filteredOn(name -> name.endsWith(".snap"))

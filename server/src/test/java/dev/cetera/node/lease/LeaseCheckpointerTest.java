@@ -88,13 +88,13 @@ class LeaseCheckpointerTest {
     void aRenewalClearsTheCheckpointOnceEvenWithTheGateOff() throws Exception {
         try (var cluster = withLease("3.5", THREE, "LeaseCheckpoint=false")) {
             checkpoint(cluster, 20);
-            long before = cluster.leader().engine().state().appliedIndex();
+            long before = cluster.leader().state().appliedIndex();
             for (int i = 0; i < 2; i++) {
                 var renewed = renew(cluster);
                 cluster.settle();
                 assertThat(renewed.values).containsExactly(TTL);
             }
-            assertThat(cluster.leader().engine().state().appliedIndex()).isEqualTo(before + 1);
+            assertThat(cluster.leader().state().appliedIndex()).isEqualTo(before + 1);
             assertThat(remainingUnderNextLeader(cluster)).isCloseTo(TTL, within(10L));
         }
     }

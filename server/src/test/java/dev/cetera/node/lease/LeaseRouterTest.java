@@ -133,7 +133,7 @@ class LeaseRouterTest {
             var follower = cluster.follower();
             cluster.cutOff(follower);
             cluster.pass(4_000);
-            assertThat(follower.engine().state().status().leader()).isZero();
+            assertThat(follower.state().status().leader()).isZero();
             var renewed = renew(follower);
             var left = timeToLive(follower, LEASE);
             cluster.pass(1_000);
@@ -152,7 +152,7 @@ class LeaseRouterTest {
             cluster.cutOff(old);
             var renewed = renew(old);
             cluster.settle();
-            assertThat(old.engine().state().status().role()).isEqualTo(Role.LEADER);
+            assertThat(old.state().status().role()).isEqualTo(Role.LEADER);
             assertThat(renewed.isOpen()).isTrue();
             cluster.pass(3_000);
             cluster.heal();

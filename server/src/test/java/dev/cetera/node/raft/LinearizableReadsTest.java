@@ -244,7 +244,7 @@ class LinearizableReadsTest {
             var put = cluster.leader().put("key", "value");
             cluster.settle();
             assertThat(put.values).hasSize(1);
-            long acknowledged = cluster.leader().engine().state().appliedIndex();
+            long acknowledged = cluster.leader().state().appliedIndex();
             old.paused = false;
             assertThat(old.leads()).isTrue();
             var read = old.linearize();

@@ -355,7 +355,7 @@ class AuthInClusterTest {
     void aMemberThatLagsLetsNobodyChangeTheMembership() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var lagging = lagging(cluster);
-            var before = cluster.leader().engine().state().membership().members();
+            var before = cluster.leader().state().membership().members();
             var updated = new Kept<MemberUpdateResponse>();
             var nobody = desk(lagging).as(new Caller.Anonymous());
             nobody.memberUpdate(
@@ -368,7 +368,7 @@ class AuthInClusterTest {
             lagging.stuck.clear();
             cluster.settle();
             assertThat(updated.refusals).containsExactly(Refusal.USER_EMPTY);
-            assertThat(cluster.leader().engine().state().membership().members()).isEqualTo(before);
+            assertThat(cluster.leader().state().membership().members()).isEqualTo(before);
         }
     }
 

@@ -50,11 +50,11 @@ class LeaseRequestsTest {
     @Test
     void aLeaseThatAMemberWouldForgetIsNotProposed() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            long applied = cluster.leader().engine().state().appliedIndex();
+            long applied = cluster.leader().state().appliedIndex();
             for (long id : new long[] {-5, Long.MIN_VALUE, Long.MAX_VALUE}) {
                 assertThat(grant(cluster, id).refusals).containsExactly(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
             }
-            assertThat(cluster.leader().engine().state().appliedIndex()).isEqualTo(applied);
+            assertThat(cluster.leader().state().appliedIndex()).isEqualTo(applied);
             assertThat(grant(cluster, Long.MAX_VALUE - 1).values).hasSize(1);
 
             cluster.release = "3.5.2";

@@ -53,14 +53,12 @@ final class MemberRequestsTest {
     }
 
     private static MemberRequests changes(InMemoryCluster cluster, InMemoryCluster.One at, LongPredicate reachable) {
-        return new MemberRequests(
-                at.engine().state(), raftRequests(at.engine()), at.config, new Sight(reachable), cluster.time);
+        return new MemberRequests(at.state(), raftRequests(at.engine()), at.config, new Sight(reachable), cluster.time);
     }
 
     private static MemberRequests lenient(InMemoryCluster cluster, InMemoryCluster.One at) {
         var config = at.config.withClustering(Clustering.DEFAULTS.withCaution(Caution.NONE));
-        return new MemberRequests(
-                at.engine().state(), raftRequests(at.engine()), config, new Sight(_ -> false), cluster.time);
+        return new MemberRequests(at.state(), raftRequests(at.engine()), config, new Sight(_ -> false), cluster.time);
     }
 
     /// One of those that [MemberRequests] has.
@@ -114,7 +112,7 @@ final class MemberRequestsTest {
                     .extracting(Member::getName)
                     .containsExactlyInAnyOrder("a", "b", "c", "");
             for (var one : cluster.all.values()) {
-                assertThat(one.engine().state().membership().members()).hasSize(4);
+                assertThat(one.state().membership().members()).hasSize(4);
             }
         }
     }
@@ -204,8 +202,7 @@ final class MemberRequestsTest {
             var leader = cluster.leader();
             var successor = cluster.follower();
             var sight = new Sight(id -> id == successor.id());
-            var leadershipHandover = new LeadershipHandover(
-                    leader.engine().state(), leader.engine().consensus(), sight, cluster.time, 60_000_000_000L);
+            var leadershipHandover = handover(leader.engine(), sight, 60_000_000_000L);
             var stopping = Thread.ofVirtual().start(() -> {
                 try {
                     leadershipHandover.run();
@@ -226,28 +223,11 @@ final class MemberRequestsTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c");
                 var alone = InMemoryCluster.started("a");
                 var lines = new LogLines("etcdserver")) {
-            new LeadershipHandover(
-                            cluster.follower().engine().state(),
-                            cluster.follower().engine().consensus(),
-                            RaftTransport.NONE,
-                            cluster.time,
-                            1_000_000)
-                    .run();
-            var again = new LeadershipHandover(
-                    alone.leader().engine().state(),
-                    alone.leader().engine().consensus(),
-                    RaftTransport.NONE,
-                    alone.time,
-                    1_000_000);
+            handover(cluster.follower().engine(), RaftTransport.NONE, 1_000_000).run();
+            var again = handover(alone.leader().engine(), RaftTransport.NONE, 1_000_000);
             again.run();
             again.run();
-            new LeadershipHandover(
-                            cluster.leader().engine().state(),
-                            cluster.leader().engine().consensus(),
-                            RaftTransport.NONE,
-                            cluster.time,
-                            1_000_000)
-                    .run();
+            handover(cluster.leader().engine(), RaftTransport.NONE, 1_000_000).run();
             assertThat(lines.lines)
                     .containsOnlyOnce(
                             "skipped leadership transfer for stopping non-leader member",
@@ -262,12 +242,7 @@ final class MemberRequestsTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c");
                 var lines = new LogLines("etcdserver")) {
             var leader = cluster.leader();
-            var leadershipHandover = new LeadershipHandover(
-                    leader.engine().state(),
-                    leader.engine().consensus(),
-                    new Sight(_ -> true),
-                    cluster.time,
-                    1_000_000);
+            var leadershipHandover = handover(leader.engine(), new Sight(_ -> true), 1_000_000);
             leadershipHandover.run();
             leadershipHandover.run();
             cluster.settle();
@@ -283,16 +258,25 @@ final class MemberRequestsTest {
             cluster.one("a").start();
             cluster.one("b").start();
             cluster.pass(5_000);
-            var version = cluster.leader().engine().state().membership().version();
+            var version = cluster.leader().state().membership().version();
             assertThat(version).hasToString("3.0.0");
 
             cluster.one("c").start();
             cluster.pass(6_000);
-            assertThat(cluster.leader().engine().state().membership().version()).hasToString("3.3.0");
+            assertThat(cluster.leader().state().membership().version()).hasToString("3.3.0");
         }
     }
 
     private static RaftRequests raftRequests(Engine engine) {
-        return new RaftRequests(engine.proposer(), engine.consensus(), engine.environment());
+        return new RaftRequests(
+                engine.proposer(),
+                engine.consensus(),
+                engine.environment().time(),
+                engine.environment().metrics());
+    }
+
+    private static LeadershipHandover handover(Engine engine, RaftTransport transport, long timeoutNanos) {
+        var time = engine.environment().time();
+        return new LeadershipHandover(engine.state(), engine.consensus(), transport, time, timeoutNanos);
     }
 }

@@ -32,8 +32,7 @@ class MembershipCheckTest {
     }
 
     private static void check(InMemoryCluster cluster, InMemoryCluster.One one, int rounds) {
-        var check = new MembershipCheck(
-                one.engine().state(), one.engine().shutdown()::fail, one.config, cluster.peerClient);
+        var check = new MembershipCheck(one.state(), one.engine().shutdown()::fail, one.config, cluster.peerClient);
         for (int i = 0; i < rounds; i++) {
             check.round();
         }

@@ -41,9 +41,9 @@ class V2KeyExpiryTest {
     void aKeyEndsOnAllMembersAndWhereNoneEndsNothingIsProposed() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             lock(cluster, cluster.time.unixNanos() + 1_000_000_000);
-            long before = cluster.leader().engine().state().status().lastIndex();
+            long before = cluster.leader().state().status().lastIndex();
             cluster.pass(900);
-            assertThat(cluster.leader().engine().state().status().lastIndex()).isEqualTo(before);
+            assertThat(cluster.leader().state().status().lastIndex()).isEqualTo(before);
             for (var one : cluster.all.values()) {
                 assertThat(isLocked(one)).isTrue();
             }
@@ -51,9 +51,9 @@ class V2KeyExpiryTest {
             for (var one : cluster.all.values()) {
                 assertThat(isLocked(one)).isFalse();
             }
-            long last = cluster.leader().engine().state().status().lastIndex();
+            long last = cluster.leader().state().status().lastIndex();
             cluster.pass(2_000);
-            assertThat(cluster.leader().engine().state().status().lastIndex()).isEqualTo(last);
+            assertThat(cluster.leader().state().status().lastIndex()).isEqualTo(last);
         }
     }
 }
