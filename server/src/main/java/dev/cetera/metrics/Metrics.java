@@ -39,58 +39,59 @@ public final class Metrics {
         return registry;
     }
 
+    /// Provides the registry to field initializers, so that a metric is declared and registered in one statement.
+    abstract static class Group {
+        final Registry registry;
+
+        Group(Registry registry) {
+            this.registry = registry;
+        }
+    }
+
     /// The metrics of the member and its role in the cluster.
-    public static final class Server {
+    public static final class Server extends Group {
         private volatile Supplier<Version> release = () -> Releases.DEFAULT;
 
-        private final Registry registry;
-        public final Gauge hasLeader;
-        public final Gauge isLeader;
-        public final Counter leaderChanges;
-        public final Counter heartbeatSendFailures;
-        public final Counter slowApply;
-        public final Counter slowReadIndex;
-        public final Counter readIndexFailed;
-        public final Gauge proposalsCommitted;
-        public final Gauge proposalsApplied;
-        public final Gauge proposalsPending;
-        public final Counter proposalsFailed;
-        public final Gauge quotaBytes;
-        public final Gauge snapshotApplyInProgress;
-        public final Gauge authRevision;
-        public final Counter healthSuccess;
-        public final Counter healthFailures;
-        public final Counter leaseExpired;
-        public final Counter clientReceivedBytes;
-        public final Counter clientSentBytes;
+        public final Gauge hasLeader =
+                registry.gauge("etcd_server_has_leader", "Whether some member leads: 1, else 0.");
+        public final Gauge isLeader = registry.gauge("etcd_server_is_leader", "Whether this member leads: 1, else 0.");
+        public final Counter leaderChanges =
+                registry.counter("etcd_server_leader_changes_seen_total", "Changes of leader seen.");
+        public final Counter heartbeatSendFailures = registry.counter(
+                "etcd_server_heartbeat_send_failures_total", "Heartbeats that left too late (a slow disk).");
+        public final Counter slowApply =
+                registry.counter("etcd_server_slow_apply_total", "Applied requests that took too long.");
+        public final Counter slowReadIndex =
+                registry.counter("etcd_server_slow_read_indexes_total", "Read index rounds that ended too late.");
+        public final Counter readIndexFailed =
+                registry.counter("etcd_server_read_indexes_failed_total", "Read index rounds that failed.");
+        public final Gauge proposalsCommitted =
+                registry.gauge("etcd_server_proposals_committed_total", "Committed log index.");
+        public final Gauge proposalsApplied =
+                registry.gauge("etcd_server_proposals_applied_total", "Applied log index.");
+        public final Gauge proposalsPending =
+                registry.gauge("etcd_server_proposals_pending", "Proposals not yet applied.");
+        public final Counter proposalsFailed =
+                registry.counter("etcd_server_proposals_failed_total", "Proposals that failed.");
+        public final Gauge quotaBytes =
+                registry.gauge("etcd_server_quota_backend_bytes", "Size of the backend that stops writes.");
+        public final Gauge snapshotApplyInProgress =
+                registry.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot is applied.");
+        public final Counter healthSuccess =
+                registry.counter("etcd_server_health_success", "Health checks that succeeded.");
+        public final Counter healthFailures =
+                registry.counter("etcd_server_health_failures", "Health checks that failed.");
+        public final Counter leaseExpired =
+                registry.counter("etcd_debugging_server_lease_expired_total", "Leases that expired.");
+        public final Counter clientReceivedBytes = registry.counter(
+                "etcd_network_client_grpc_received_bytes_total", "Bytes of messages received from gRPC clients.");
+        public final Counter clientSentBytes = registry.counter(
+                "etcd_network_client_grpc_sent_bytes_total", "Bytes of messages sent to gRPC clients.");
+        public final Gauge authRevision =
+                registry.gauge("etcd_debugging_auth_revision", "Current revision of the auth store.");
 
         Server(Registry registry) {
-            this.registry = registry;
-            hasLeader = registry.gauge("etcd_server_has_leader", "Whether some member leads: 1, else 0.");
-            isLeader = registry.gauge("etcd_server_is_leader", "Whether this member leads: 1, else 0.");
-            leaderChanges = registry.counter("etcd_server_leader_changes_seen_total", "Changes of leader seen.");
-            heartbeatSendFailures = registry.counter(
-                    "etcd_server_heartbeat_send_failures_total", "Heartbeats that left too late (a slow disk).");
-            slowApply = registry.counter("etcd_server_slow_apply_total", "Applied requests that took too long.");
-            slowReadIndex =
-                    registry.counter("etcd_server_slow_read_indexes_total", "Read index rounds that ended too late.");
-            readIndexFailed =
-                    registry.counter("etcd_server_read_indexes_failed_total", "Read index rounds that failed.");
-            proposalsCommitted = registry.gauge("etcd_server_proposals_committed_total", "Committed log index.");
-            proposalsApplied = registry.gauge("etcd_server_proposals_applied_total", "Applied log index.");
-            proposalsPending = registry.gauge("etcd_server_proposals_pending", "Proposals not yet applied.");
-            proposalsFailed = registry.counter("etcd_server_proposals_failed_total", "Proposals that failed.");
-            quotaBytes = registry.gauge("etcd_server_quota_backend_bytes", "Size of the backend that stops writes.");
-            snapshotApplyInProgress =
-                    registry.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot is applied.");
-            healthSuccess = registry.counter("etcd_server_health_success", "Health checks that succeeded.");
-            healthFailures = registry.counter("etcd_server_health_failures", "Health checks that failed.");
-            leaseExpired = registry.counter("etcd_debugging_server_lease_expired_total", "Leases that expired.");
-            clientReceivedBytes = registry.counter(
-                    "etcd_network_client_grpc_received_bytes_total", "Bytes of messages received from gRPC clients.");
-            clientSentBytes = registry.counter(
-                    "etcd_network_client_grpc_sent_bytes_total", "Bytes of messages sent to gRPC clients.");
-            authRevision = registry.gauge("etcd_debugging_auth_revision", "Current revision of the auth store.");
+            super(registry);
             registry.info(
                     "etcd_server_version",
                     "The release this member runs, as a label.",
@@ -123,155 +124,123 @@ public final class Metrics {
     }
 
     /// The metrics of the WAL, the backend and the snapshot files.
-    public static final class Disk {
-        public final Histogram walSync;
-        public final Histogram walWrite;
-        public final Histogram snapshotSync;
-        public final Gauge defragInFlight;
-        public final Gauge walWriteBytes;
-        public final Histogram backendCommit;
-        public final Histogram commitRebalance;
-        public final Histogram commitSpill;
-        public final Histogram commitWrite;
-        public final Histogram backendDefrag;
-        public final Histogram backendSnapshot;
-        public final Histogram snapshotMarshal;
-        public final Histogram snapshotSave;
-        public final Histogram receivedSnapshotSync;
-        public final Histogram receivedSnapshotSave;
+    public static final class Disk extends Group {
+
+        public final Histogram walSync = registry.histogram(
+                "etcd_disk_wal_fsync_duration_seconds", "Durations of syncing the log.", Histogram.seconds(0.001, 14));
+        public final Histogram walWrite = registry.histogram(
+                "etcd_disk_wal_write_duration_seconds",
+                "Durations of writing to the log.",
+                Histogram.seconds(0.001, 14));
+        public final Histogram snapshotSync = registry.histogram(
+                "etcd_snap_fsync_duration_seconds",
+                "Durations of writing and syncing a snapshot file.",
+                Histogram.seconds(0.001, 14));
+        public final Gauge defragInFlight = registry.gauge("etcd_disk_defrag_inflight", "1 during a defragmentation.");
+        public final Gauge walWriteBytes =
+                registry.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.");
+        public final Histogram backendCommit = registry.histogram(
+                "etcd_disk_backend_commit_duration_seconds",
+                "Durations of committing to the backend.",
+                Histogram.seconds(0.001, 14));
+        public final Histogram commitRebalance = commitPhase("rebalance", "Durations of merging nodes in a commit.");
+        public final Histogram commitSpill = commitPhase("spill", "Durations of laying out pages in a commit.");
+        public final Histogram commitWrite =
+                commitPhase("write", "Durations of writing and syncing pages in a commit.");
+        public final Histogram backendDefrag = registry.histogram(
+                "etcd_disk_backend_defrag_duration_seconds",
+                "Durations of defragmentations.",
+                Histogram.seconds(0.1, 13));
+        public final Histogram backendSnapshot = registry.histogram(
+                "etcd_disk_backend_snapshot_duration_seconds",
+                "Durations of sending the backend as a snapshot.",
+                Histogram.seconds(0.01, 17));
+        public final Histogram snapshotMarshal = registry.histogram(
+                "etcd_debugging_snap_save_marshalling_duration_seconds",
+                "Durations of encoding a snapshot file.",
+                Histogram.seconds(0.001, 14));
+        public final Histogram snapshotSave = registry.histogram(
+                "etcd_debugging_snap_save_total_duration_seconds",
+                "Durations of saving a snapshot file.",
+                Histogram.seconds(0.001, 14));
+        public final Histogram receivedSnapshotSync = registry.histogram(
+                "etcd_snap_db_fsync_duration_seconds",
+                "Durations of syncing a received backend.",
+                Histogram.seconds(0.001, 14));
+        public final Histogram receivedSnapshotSave = registry.histogram(
+                "etcd_snap_db_save_total_duration_seconds",
+                "Durations of saving a received backend.",
+                Histogram.seconds(0.1, 10));
 
         Disk(Registry registry) {
-            walSync = registry.histogram(
-                    "etcd_disk_wal_fsync_duration_seconds",
-                    "Durations of syncing the log.",
-                    Histogram.seconds(0.001, 14));
-            walWrite = registry.histogram(
-                    "etcd_disk_wal_write_duration_seconds",
-                    "Durations of writing to the log.",
-                    Histogram.seconds(0.001, 14));
-            snapshotSync = registry.histogram(
-                    "etcd_snap_fsync_duration_seconds",
-                    "Durations of writing and syncing a snapshot file.",
-                    Histogram.seconds(0.001, 14));
-            defragInFlight = registry.gauge("etcd_disk_defrag_inflight", "1 during a defragmentation.");
-            walWriteBytes = registry.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.");
-            backendCommit = registry.histogram(
-                    "etcd_disk_backend_commit_duration_seconds",
-                    "Durations of committing to the backend.",
-                    Histogram.seconds(0.001, 14));
-            commitRebalance = commitPhase(registry, "rebalance", "Durations of merging nodes in a commit.");
-            commitSpill = commitPhase(registry, "spill", "Durations of laying out pages in a commit.");
-            commitWrite = commitPhase(registry, "write", "Durations of writing and syncing pages in a commit.");
-            backendDefrag = registry.histogram(
-                    "etcd_disk_backend_defrag_duration_seconds",
-                    "Durations of defragmentations.",
-                    Histogram.seconds(0.1, 13));
-            backendSnapshot = registry.histogram(
-                    "etcd_disk_backend_snapshot_duration_seconds",
-                    "Durations of sending the backend as a snapshot.",
-                    Histogram.seconds(0.01, 17));
-            snapshotMarshal = registry.histogram(
-                    "etcd_debugging_snap_save_marshalling_duration_seconds",
-                    "Durations of encoding a snapshot file.",
-                    Histogram.seconds(0.001, 14));
-            snapshotSave = registry.histogram(
-                    "etcd_debugging_snap_save_total_duration_seconds",
-                    "Durations of saving a snapshot file.",
-                    Histogram.seconds(0.001, 14));
-            receivedSnapshotSync = registry.histogram(
-                    "etcd_snap_db_fsync_duration_seconds",
-                    "Durations of syncing a received backend.",
-                    Histogram.seconds(0.001, 14));
-            receivedSnapshotSave = registry.histogram(
-                    "etcd_snap_db_save_total_duration_seconds",
-                    "Durations of saving a received backend.",
-                    Histogram.seconds(0.1, 10));
+            super(registry);
         }
 
-        private static Histogram commitPhase(Registry registry, String phase, String help) {
+        private Histogram commitPhase(String phase, String help) {
             var name = "etcd_debugging_disk_backend_commit_" + phase + "_duration_seconds";
             return registry.histogram(name, help, Histogram.seconds(0.001, 14));
         }
     }
 
     /// The metrics of the key-value store and its watchers.
-    public static final class Mvcc {
-        public final Gauge backendBytes;
-        public final Gauge backendBytesInUse;
-        public final Histogram hash;
-        public final Histogram hashRevision;
-        public final Gauge openReadTransactions;
-        public final Gauge lastCompaction;
-        public final Gauge currentRevision;
-        public final Gauge compactRevision;
-        public final Gauge keys;
-        public final Gauge watchStreams;
-        public final Gauge watchers;
-        public final Gauge slowWatchers;
-        public final Gauge pendingEvents;
-        public final Counter putBytes;
-        public final Counter puts;
-        public final Counter deletes;
-        public final Counter ranges;
-        public final Counter txns;
-        public final Gauge events;
-        public final Counter compactedKeys;
-        public final Histogram compactionPause;
-        public final Histogram compactionTotal;
-        public final Histogram indexCompactionPause;
+    public static final class Mvcc extends Group {
+
+        public final Gauge backendBytes =
+                registry.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the backend file.");
+        public final Gauge backendBytesInUse =
+                registry.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the backend without free pages.");
+        public final Histogram hash = registry.histogram(
+                "etcd_mvcc_hash_duration_seconds", "Durations of Hash.", Histogram.seconds(0.01, 15));
+        public final Histogram hashRevision = registry.histogram(
+                "etcd_mvcc_hash_rev_duration_seconds", "Durations of HashKV.", Histogram.seconds(0.01, 15));
+        public final Gauge currentRevision = debugging("current_revision", "Current revision of the store.");
+        public final Gauge compactRevision = debugging("compact_revision", "Last compacted revision.");
+        public final Gauge keys = debugging("keys_total", "Keys in the store.");
+        public final Gauge watchStreams = debugging("watch_stream_total", "Watch streams.");
+        public final Gauge watchers = debugging("watcher_total", "Watchers.");
+        public final Gauge slowWatchers = debugging("slow_watcher_total", "Watchers that read history.");
+        public final Gauge pendingEvents = debugging("pending_events_total", "Events waiting to be sent.");
+        public final Counter putBytes =
+                registry.countingGauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put.");
+        public final Counter puts = counting("put_total", "Puts.");
+        public final Counter deletes = counting("delete_total", "Deletions.");
+        public final Counter ranges = counting("range_total", "Ranges.");
+        public final Counter txns = counting("txn_total", "Transactions.");
+        public final Gauge openReadTransactions =
+                registry.gauge("etcd_mvcc_db_open_read_transactions", "Open read transactions of the backend.");
+        public final Gauge lastCompaction =
+                debugging("db_compaction_last", "Unix time at which the last compaction ended; 0 if none has.");
+        public final Gauge events =
+                registry.followingCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
+        public final Counter compactedKeys = counting("db_compaction_keys_total", "Key-values removed by compactions.");
+        public final Histogram compactionPause = registry.histogram(
+                "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
+                "Pauses that compactions of the backend made.",
+                Histogram.milliseconds(1, 13));
+        public final Histogram compactionTotal = registry.histogram(
+                "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+                "Durations of compactions of the backend.",
+                Histogram.milliseconds(100, 14));
+        public final Histogram indexCompactionPause = registry.histogram(
+                "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
+                "Pauses that compactions of the index made.",
+                Histogram.milliseconds(0.5, 14));
 
         Mvcc(Registry registry) {
-            backendBytes = registry.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the backend file.");
+            super(registry);
             registry.gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "Size of the backend file.")
                     .follow(backendBytes::value);
-            backendBytesInUse = registry.gauge(
-                    "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the backend without free pages.");
-            hash = registry.histogram(
-                    "etcd_mvcc_hash_duration_seconds", "Durations of Hash.", Histogram.seconds(0.01, 15));
-            hashRevision = registry.histogram(
-                    "etcd_mvcc_hash_rev_duration_seconds", "Durations of HashKV.", Histogram.seconds(0.01, 15));
-            currentRevision = debugging(registry, "current_revision", "Current revision of the store.");
-            compactRevision = debugging(registry, "compact_revision", "Last compacted revision.");
-            keys = debugging(registry, "keys_total", "Keys in the store.");
-            watchStreams = debugging(registry, "watch_stream_total", "Watch streams.");
-            watchers = debugging(registry, "watcher_total", "Watchers.");
-            slowWatchers = debugging(registry, "slow_watcher_total", "Watchers that read history.");
-            pendingEvents = debugging(registry, "pending_events_total", "Events waiting to be sent.");
-            putBytes = registry.countingGauge(
-                    "etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put.");
-            puts = counting(registry, "put_total", "Puts.");
-            deletes = counting(registry, "delete_total", "Deletions.");
-            ranges = counting(registry, "range_total", "Ranges.");
-            txns = counting(registry, "txn_total", "Transactions.");
             registry.counter("etcd_mvcc_put_total", "Puts.", puts::value);
             registry.counter("etcd_mvcc_delete_total", "Deletions.", deletes::value);
             registry.counter("etcd_mvcc_range_total", "Ranges.", ranges::value);
             registry.counter("etcd_mvcc_txn_total", "Transactions.", txns::value);
-            openReadTransactions =
-                    registry.gauge("etcd_mvcc_db_open_read_transactions", "Open read transactions of the backend.");
-            lastCompaction = debugging(
-                    registry, "db_compaction_last", "Unix time at which the last compaction ended; 0 if none has.");
-            events = registry.followingCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
-            compactedKeys = counting(registry, "db_compaction_keys_total", "Key-values removed by compactions.");
-            compactionPause = registry.histogram(
-                    "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-                    "Pauses that compactions of the backend made.",
-                    Histogram.milliseconds(1, 13));
-            compactionTotal = registry.histogram(
-                    "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
-                    "Durations of compactions of the backend.",
-                    Histogram.milliseconds(100, 14));
-            indexCompactionPause = registry.histogram(
-                    "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-                    "Pauses that compactions of the index made.",
-                    Histogram.milliseconds(0.5, 14));
         }
 
-        private static Gauge debugging(Registry registry, String name, String help) {
+        private Gauge debugging(String name, String help) {
             return registry.gauge("etcd_debugging_mvcc_" + name, help);
         }
 
-        private static Counter counting(Registry registry, String name, String help) {
+        private Counter counting(String name, String help) {
             return registry.counter("etcd_debugging_mvcc_" + name, help);
         }
     }
