@@ -19,8 +19,8 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.snapshot.PendingSnapshots;
-import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.raft.ConfState;
@@ -187,12 +187,11 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private long nextRefusalLogNanos;
 
     public Applier(
+            NodeEnvironment environment,
             StateMachine machine,
             AppliedState state,
             Proposer proposer,
             Effects effects,
-            TimeSource time,
-            Metrics metrics,
             MemberConfig config,
             MembershipLogger membershipLogger,
             SnapshotInstaller snapshotInstaller,
@@ -201,16 +200,15 @@ public final class Applier implements Loop.Work<Applier.Task> {
             ReleaseSource releases,
             BooleanSupplier hasDiverged,
             ApplyBackpressure backpressure,
-            LogLimits logLimits,
             SnapshotMeta snapshot) {
         this.machine = machine;
         this.state = state;
         this.proposals = proposer.requests();
         this.v2Proposals = proposer.v2Requests();
-        this.memoryAlarm = new MemoryAlarm(machine, proposer, time);
+        this.memoryAlarm = new MemoryAlarm(machine, proposer, environment.time());
         this.effects = effects;
-        this.time = time;
-        this.metrics = metrics;
+        this.time = environment.time();
+        this.metrics = environment.metrics();
         this.snapshotCount = config.snapshotCount();
         this.leaseExtensionNanos = config.electionNanos();
         this.requestTimeoutNanos = config.requestTimeoutNanos();
@@ -218,14 +216,14 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.snapshotInstaller = snapshotInstaller;
         this.pendingSnapshots = pendingSnapshots;
         this.readiness = readiness;
-        this.snapshotBytes = logLimits.snapshotBytes();
+        this.snapshotBytes = environment.logLimits().snapshotBytes();
         long batchLimit = config.settings().get(MemberSetting.BACKEND_BATCH_LIMIT);
         this.commitAtChanges = batchLimit > 0 ? batchLimit : COMMIT_AT_CHANGES;
         this.slowRequests = new SlowRequestLogger(config.slowApplyNanos());
-        this.commitAtBytes = logLimits.pendingBytes() / 4;
+        this.commitAtBytes = environment.logLimits().pendingBytes() / 4;
         this.snapshotIndex = snapshot.index();
         this.appliedTerm = snapshot.term();
-        this.nextRefusalLogNanos = time.nanos();
+        this.nextRefusalLogNanos = environment.time().nanos();
         this.conf = snapshot.conf();
         this.releases = releases;
         this.hasDiverged = hasDiverged;

@@ -10,11 +10,13 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Store;
+import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.node.snapshot.IndexedSnapshotSource;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.snapshot.WalRetention;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message;
@@ -151,37 +153,30 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// Creates a committer.
     ///
-    /// @param compactingNanos see [dev.cetera.node.spi.NodeLimits]
     /// @param continueSoon enqueues a [Task.Continue] after a pause that leaves disk time for other I/O
     public Committer(
-            Backend backend,
-            Store store,
-            Snapshots snapshots,
+            Bootstrap.Result opened,
+            NodeEnvironment environment,
             ReceivedDatabases received,
-            Wal wal,
             WalRetention walRetention,
             MemberConfig config,
-            long compactingNanos,
-            TimeSource time,
-            Metrics metrics,
             Effects effects,
-            Runnable continueSoon,
-            Supplier<Version> release) {
-        this.backend = backend;
-        this.store = store;
-        this.scrubber = new Scrubber(store, backend, time.nanos());
-        this.snapshots = snapshots;
+            Runnable continueSoon) {
+        this.backend = opened.machine().backend();
+        this.store = opened.machine().store();
+        this.scrubber = new Scrubber(store, backend, environment.time().nanos());
+        this.snapshots = opened.snapshots();
         this.received = received;
-        this.wal = wal;
+        this.wal = opened.wal();
         this.walRetention = walRetention;
         this.config = config;
-        this.compactingNanos = compactingNanos;
-        this.time = time;
-        this.metrics = metrics;
+        this.compactingNanos = environment.sizes().compactingNanos();
+        this.time = environment.time();
+        this.metrics = environment.metrics();
         this.effects = effects;
         this.continueSoon = continueSoon;
-        this.release = release;
-        this.nextShrinkNanos = time.nanos();
+        this.release = environment.release();
+        this.nextShrinkNanos = environment.time().nanos();
     }
 
     @Override

@@ -93,15 +93,7 @@ final class Components {
         readiness = new HandoverReadiness();
         walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
         var history = new WalHistoryFile(result.disk(), config.memberDir(), snapshot.index(), readiness::requiredIndex);
-        var walRetention = new WalRetention(
-                result.wal(),
-                result.disk(),
-                config,
-                logLimits,
-                history,
-                machine.backend()::size,
-                unapplied::total,
-                time);
+        var walRetention = new WalRetention(result, environment, config, history, unapplied::total);
         logRetention = new LogRetention(logLimits, pendingSnapshots, walRetention, time);
         var raft = new Raft(raftConfig(memberId, config, environment), result.recovered());
         if (walRetention.servesPeers() && history.floorAtStart() < snapshot.index()) {
@@ -128,19 +120,13 @@ final class Components {
                 () -> readiness.snapshotFailed(time.nanos()),
                 shutdown::fail);
         committer = new Committer(
-                machine.backend(),
-                machine.store(),
-                result.snapshots(),
+                result,
+                environment,
                 received,
-                result.wal(),
                 walRetention,
                 config,
-                limits.compactingNanos(),
-                time,
-                metrics,
                 commitEffects,
-                () -> environment.continueSoon().execute(loops::continueCompaction),
-                release);
+                () -> environment.continueSoon().execute(loops::continueCompaction));
         backpressure = new Backpressure(machine, committer, raftState, applied, unapplied, environment);
         inboundFilter = new InboundMessageFilter(
                 memberId,
@@ -234,12 +220,11 @@ final class Components {
                 metrics);
         var membershipLogger = new MembershipLogger(result.clusterId(), memberId, release);
         var applier = new Applier(
+                environment,
                 machine,
                 applied,
                 proposer,
                 applyEffects,
-                time,
-                metrics,
                 config,
                 membershipLogger,
                 new SnapshotInstaller(result.disk(), result.snapshots(), machine, membershipLogger),
@@ -248,17 +233,8 @@ final class Components {
                 peerReleases,
                 divergenceCheck.diverged()::isDone,
                 backpressure.applier,
-                logLimits,
                 snapshot);
-        walWriter = new WalWriter(
-                result.wal(),
-                result.snapshots(),
-                walEffects.newestSnapshot(),
-                walEffects,
-                transport,
-                time,
-                metrics,
-                proposer.syncs());
+        walWriter = new WalWriter(result, environment, walEffects.newestSnapshot(), walEffects, proposer.syncs());
         var walReader = new WalReader(
                 result.wal().reader(),
                 walEffects.newestSnapshot(),

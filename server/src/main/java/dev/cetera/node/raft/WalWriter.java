@@ -5,6 +5,8 @@ import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.HardState;
 import dev.cetera.raft.Message;
@@ -69,22 +71,19 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     ///
     /// @param newest the snapshot from which the WAL was replayed
     public WalWriter(
-            Wal wal,
-            Snapshots snapshots,
+            Bootstrap.Result opened,
+            NodeEnvironment environment,
             Wal.SnapshotMark newest,
             Effects effects,
-            RaftTransport transport,
-            TimeSource time,
-            Metrics metrics,
             SyncHistory syncs) {
         this.syncs = syncs;
-        this.wal = wal;
-        this.snapshots = snapshots;
+        this.wal = opened.wal();
+        this.snapshots = opened.snapshots();
         this.newestMark = newest.index();
         this.effects = effects;
-        this.transport = transport;
-        this.time = time;
-        this.metrics = metrics;
+        this.transport = environment.link();
+        this.time = environment.time();
+        this.metrics = environment.metrics();
     }
 
     /// Returns whether the last write is still buffered in memory, because it changed only the commit index.

@@ -3,8 +3,10 @@ package dev.cetera.node.snapshot;
 import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.util.List;
@@ -55,28 +57,25 @@ public final class WalRetention {
 
     /// @param unappliedBytes returns the size of the committed entries that are not yet applied
     public WalRetention(
-            Wal wal,
-            Disk disk,
+            Bootstrap.Result opened,
+            NodeEnvironment environment,
             MemberConfig config,
-            LogLimits limits,
             WalHistoryFile history,
-            LongSupplier backendBytes,
-            LongSupplier unappliedBytes,
-            TimeSource time) {
-        this.wal = wal;
-        this.disk = disk;
+            LongSupplier unappliedBytes) {
+        this.wal = opened.wal();
+        this.disk = opened.disk();
         this.config = config;
-        this.limits = limits;
+        this.limits = environment.logLimits();
         this.history = history;
-        this.backendBytes = backendBytes;
+        this.backendBytes = opened.machine().backend()::size;
         this.unappliedBytes = unappliedBytes;
-        this.time = time;
+        this.time = environment.time();
         boolean wantsShortLog = Long.compareUnsigned(config.snapshotCount(), DEFAULT_SNAPSHOT_COUNT) < 0
-                || limits.catchUpEntries() < LogLimits.DEFAULTS.catchUpEntries()
+                || environment.logLimits().catchUpEntries() < LogLimits.DEFAULTS.catchUpEntries()
                 || (config.maxWals() > 0 && config.maxWals() < DEFAULT_MAX_WALS);
-        this.servesPeers = limits.walBytes() > 0 || !wantsShortLog;
+        this.servesPeers = environment.logLimits().walBytes() > 0 || !wantsShortLog;
         this.maxUnappliedBytes = unappliedLimit(0);
-        this.checkedNanos = time.nanos();
+        this.checkedNanos = environment.time().nanos();
     }
 
     /// Returns whether the log extends as far back as the WAL. If not, it is compacted as in etcd.
