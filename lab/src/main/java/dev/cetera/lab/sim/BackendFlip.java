@@ -67,7 +67,7 @@ final class BackendFlip {
                 machine -> machine.store()
                         .history(middle, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
         reads.put("leases", BackendFlip::leases);
-        reads.put("accounts", machine -> ReferenceLog.access(machine.accounts()));
+        reads.put("accounts", machine -> StateChecks.access(machine.accounts()));
         reads.put("alarms", machine -> machine.alarms().list());
         reads.put("snapshot", BackendFlip::image);
         for (var read : reads.entrySet()) {

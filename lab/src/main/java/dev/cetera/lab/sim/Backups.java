@@ -62,7 +62,7 @@ final class Backups {
             if (!(store.range(everything) instanceof Done<RangeResult>(var found))) {
                 throw ReferenceLog.broken("the snapshot of " + member + " has no keys to read");
             }
-            ReferenceLog.checkKeys(
+            StateChecks.checkKeys(
                     "the snapshot of " + member + " at revision " + revision,
                     List.copyOf(referenceLog.model().at(revision).values()),
                     found);

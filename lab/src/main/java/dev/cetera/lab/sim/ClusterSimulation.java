@@ -152,7 +152,8 @@ public final class ClusterSimulation {
                 hosts,
                 referenceLog,
                 simLimits.watchLimits().progressIntervalNanos());
-        this.finalChecks = new FinalChecks(referenceLog, eventQueue, workload, simEndpoints, hosts, simLimits, release);
+        this.finalChecks = new FinalChecks(
+                referenceLog, invariants.stateChecks(), eventQueue, workload, simEndpoints, hosts, simLimits, release);
         this.faultSchedule = new FaultSchedule(
                 new FaultTarget(), network, simEndpoints, referenceLog, initialMembers, eventQueue, trace, child());
         workload.onSnapshot(finalChecks::snapshot);

@@ -71,6 +71,7 @@ final class FinalChecks {
 
     private final Version release;
     private final ReferenceLog referenceLog;
+    private final StateChecks stateChecks;
     private final EventQueue eventQueue;
     private final Workload workload;
     private final SimEndpoints simEndpoints;
@@ -95,6 +96,7 @@ final class FinalChecks {
 
     FinalChecks(
             ReferenceLog referenceLog,
+            StateChecks stateChecks,
             EventQueue eventQueue,
             Workload workload,
             SimEndpoints simEndpoints,
@@ -103,6 +105,7 @@ final class FinalChecks {
             Version release) {
         this.release = release;
         this.referenceLog = referenceLog;
+        this.stateChecks = stateChecks;
         this.eventQueue = eventQueue;
         this.workload = workload;
         this.simEndpoints = simEndpoints;
@@ -367,7 +370,7 @@ final class FinalChecks {
         await(this::laggingMember);
         var digests = new ArrayList<ReplicaConsistency.Digest>();
         for (var host : members()) {
-            referenceLog.checkAll(host, referenceLog.lastIndex());
+            stateChecks.checkAll(host, referenceLog.lastIndex());
             var backend = host.engine().machine().backend();
             backend.commit();
             var fault = BackendInvariants.fault(backend, host.state().membership());
@@ -392,7 +395,7 @@ final class FinalChecks {
                 checkSizes(watchStream);
             }
         }
-        referenceLog.checkResponses(history);
+        new ResponseChecks(referenceLog).checkResponses(history);
         backups.check(history);
         ListResponseChecker.check(history, referenceLog);
         quotaTracker.check(history, calmSince + UNTIL_CALM, referenceLog.ranOutOfSpace());

@@ -70,6 +70,7 @@ final class Invariants implements LogView.Listener {
     private static final long HEARD_WITHIN = (2 * Host.ELECTION_TICKS + 3) * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
     private final ReferenceLog referenceLog;
+    private final StateChecks stateChecks;
     private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
@@ -102,11 +103,16 @@ final class Invariants implements LogView.Listener {
             Collection<Host> hosts,
             CriticalPoints criticalPoints) {
         this.referenceLog = referenceLog;
+        this.stateChecks = new StateChecks(referenceLog);
         this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
         this.hosts = hosts;
         this.criticalPoints = criticalPoints;
+    }
+
+    StateChecks stateChecks() {
+        return stateChecks;
     }
 
     int elections() {
@@ -334,9 +340,9 @@ final class Invariants implements LogView.Listener {
                 return; // the backend is ahead of the entries replayed so far
             }
             if (random.nextInt(16) == 0) {
-                referenceLog.checkAll(host, applied);
+                stateChecks.checkAll(host, applied);
             } else {
-                referenceLog.checkQuickly(host, applied);
+                stateChecks.checkQuickly(host, applied);
             }
         }
     }
