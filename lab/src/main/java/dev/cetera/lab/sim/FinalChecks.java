@@ -14,12 +14,7 @@ import dev.cetera.lab.check.ReplicaConsistency;
 import dev.cetera.lab.check.TimeTolerance;
 import dev.cetera.lab.history.Watch;
 import dev.cetera.lab.workload.Workload;
-import dev.cetera.mvcc.Attachments;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.InFlightCounts;
-import dev.cetera.schema.Bucket;
-import dev.cetera.schema.MetaKey;
-import dev.cetera.schema.Snapshot;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
@@ -52,9 +47,6 @@ final class FinalChecks {
     /// The tolerated clock drift, twice the simulated maximum.
     private static final double CLOCK_RATE = 0.01;
 
-    /// The number of snapshot files that may remain: the newest, and the one that the WAL continues from.
-    private static final int MAX_SNAPSHOTS = 2;
-
     /// How long a lease may outlive its deadline, unless many expire at once.
     private static final long OVERDUE = 5 * EventQueue.SECOND;
 
@@ -79,6 +71,7 @@ final class FinalChecks {
     private final SimLimits simLimits;
     private final QuotaTracker quotaTracker;
     private final Backups backups;
+    private final LeakChecks leakChecks;
 
     /// The time since which the leader has been stable and able to expire leases, and all members have served.
     private long calmSince;
@@ -112,6 +105,7 @@ final class FinalChecks {
         this.hosts = hosts;
         this.simLimits = simLimits;
         this.quotaTracker = new QuotaTracker(simLimits.quotaBytes());
+        this.leakChecks = new LeakChecks(referenceLog, simEndpoints, simLimits);
         this.backups = new Backups(referenceLog, eventQueue);
     }
 
@@ -163,7 +157,7 @@ final class FinalChecks {
         await(this::livingLeases); // leases granted by late calls
         await(this::unsettled);
         for (var host : members()) {
-            await(() -> retainedGarbage(host));
+            await(() -> leakChecks.retainedGarbage(host));
         }
         awaitWatches();
         atRest = true;
@@ -264,41 +258,6 @@ final class FinalChecks {
         return unsettled();
     }
 
-    /// Describes superseded entries or files that a member retains, or returns null. A restart would clean them up
-    /// and hide the leak.
-    private @Nullable String retainedGarbage(Host host) throws IOException {
-        var log = host.log();
-        // If a snapshot failed on a full disk, only further entries trigger the next one.
-        long max = host.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
-        long behind = log.lastIndex() - log.baseIndex();
-        if (behind > max) {
-            return host + " has " + behind + " entries after its newest snapshot";
-        }
-        long bytes = log.bytesBehindBase();
-        if (!host.wasFull() && bytes > 2 * simLimits.logLimits().snapshotBytes()) {
-            return host + " has " + bytes + " bytes after its newest snapshot";
-        }
-        // A leader retains entries for a follower that has just installed a snapshot.
-        long inMemory = host.state().status().lastIndex() - host.state().firstIndexInMemory() + 1;
-        if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
-            return host + " has " + inMemory + " entries in memory, although a snapshot covers most of them";
-        }
-        if (host.state().status().leader() == host.state().memberId()
-                && inMemory > simLimits.logLimits().catchUpEntries()) {
-            return host + " leads, and has " + inMemory + " entries in memory that all members have";
-        }
-        var files = host.disk().list(Host.SNAPSHOTS);
-        if (files.stream().anyMatch(name -> name.startsWith("tmp") || name.startsWith("db.tmp"))) {
-            return host + " keeps temporary files: " + files;
-        }
-        long snapshots = files.stream().filter(name -> name.endsWith(".snap")).count();
-        // A received database is named after the index of its snapshot.
-        boolean hasOldDatabase = files.stream()
-                .filter(name -> name.endsWith(".snap.db"))
-                .anyMatch(name -> Long.parseLong(name, 0, 16, 16) < log.baseIndex());
-        return snapshots > MAX_SNAPSHOTS || hasOldDatabase ? host + " keeps the files " + files : null;
-    }
-
     // Liveness
 
     /// Checks that a proposal and a read succeed through every member. A member whose removal was in flight may
@@ -381,8 +340,8 @@ final class FinalChecks {
         var difference = ReplicaConsistency.difference(digests);
         ReferenceLog.check(difference.isEmpty(), () -> "members differ: " + difference);
         for (var host : members()) {
-            await(() -> leakedResources(host));
-            await(() -> oldSegments(host), WAL_RETAINED + HEALS_WITHIN);
+            await(() -> leakChecks.leakedResources(host));
+            await(() -> LeakChecks.oldSegments(host), WAL_RETAINED + HEALS_WITHIN);
             await(() -> host.indexChecks().leak(host.disk(), host.engine().machine()));
             IndexChecks.verify(host.engine().machine());
         }
@@ -458,67 +417,6 @@ final class FinalChecks {
         var limits = simLimits.sizes().state().leases();
         int max = referenceLog.mostLeases();
         return max < limits.spreadFrom() ? OVERDUE : OVERDUE + max * EventQueue.SECOND / limits.endingPerSecond();
-    }
-
-    /// Describes unfinished work or unreleased resources of an idle member, or returns null.
-    private @Nullable String leakedResources(Host host) throws IOException {
-        var conf = host.state().confState();
-        if (!Set.copyOf(conf.voters()).equals(referenceLog.members())) {
-            return host + " has the voters " + conf + ", not " + referenceLog.members();
-        }
-        var machine = host.engine().machine();
-        try (var file = machine.backend().snapshot()) {
-            long compacted = file.compaction(MetaKey.FINISHED_COMPACTION);
-            if (compacted != referenceLog.model().compacted()) {
-                return host + " has not finished the compaction at "
-                        + referenceLog.model().compacted() + ", its backend has " + compacted;
-            }
-            long stored = revisions(file);
-            long indexed = machine.store().indexed();
-            if (indexed != stored) {
-                return host + " has " + indexed + " revisions in its index, and " + stored + " in its file";
-            }
-        }
-        machine.store().tidy(); // as after one of the member's own commits
-        int buffered = machine.store().remembered();
-        if (buffered > 0) {
-            return host + " keeps " + buffered + " changes in memory that its file has";
-        }
-        long attached = new Attachments(machine.store()).size().keys();
-        if (attached > 0) {
-            return host + " keeps " + attached + " keys of leases that have ended";
-        }
-        var watching = host.serving().watching();
-        long watchers = watching.counters().watchers();
-        if (watching.ranges() > watchers) {
-            return host + " compares changes with " + watching.ranges() + " ranges for " + watchers + " watchers";
-        }
-        long streams = watching.counters().streams();
-        if (watching.asking() > streams) {
-            return host + " has " + watching.asking() + " pending progress requests for " + streams + " streams";
-        }
-        long events = watching.bytesOnTheWay();
-        long responseBytes = simEndpoints.to(host).unsent();
-        if (events != 0 || responseBytes != 0) {
-            return host + " still counts " + events + " bytes of events in flight, and " + responseBytes
-                    + " of responses";
-        }
-        var inFlightCounts = host.engine().outstanding();
-        return inFlightCounts.equals(InFlightCounts.NOTHING) ? null : host + " still counts " + inFlightCounts;
-    }
-
-    private static @Nullable String oldSegments(Host host) throws IOException {
-        long segments = host.log().oldSegments();
-        return segments > 1 ? host + " keeps " + segments + " WAL segments from before a snapshot" : null;
-    }
-
-    private static long revisions(Snapshot file) throws IOException {
-        long count = 0;
-        var cursor = file.cursor(Bucket.KEY);
-        for (boolean more = cursor.first(); more; more = cursor.next()) {
-            count++;
-        }
-        return count;
     }
 
     /// Checks that responses to a watch with `fragment` set stay within the size limit, unless they hold a single
