@@ -219,12 +219,12 @@ public final class ClusterSimulation {
         if (Feature.LEARNERS.in(release) && random.nextInt(LEARNER_ONE_IN) == 0) {
             // The strict reconfiguration check needs steady connections.
             eventQueue.runUntil(Math.max(eventQueue.now(), 6 * EventQueue.SECOND));
-            faultSchedule.addLearner();
+            faultSchedule.membershipChanges().addLearner();
         }
         faultSchedule.begin();
         faultSchedule.disarmCorruptAlarms();
         if (Feature.LEARNERS.in(release) || changesRelease || upgradesAutomatically) {
-            faultSchedule.promoteLearners();
+            faultSchedule.membershipChanges().promoteLearners();
         }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
         if (random.nextInt(LATE_COMPACTION_ONE_IN) == 0) {
@@ -538,7 +538,7 @@ public final class ClusterSimulation {
 
         @Override
         public void lost(Host host) {
-            faultSchedule.replace(host);
+            faultSchedule.membershipChanges().replace(host);
         }
 
         @Override

@@ -1,11 +1,9 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
-import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Fault;
 import dev.cetera.version.Feature;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -95,8 +93,8 @@ final class FaultSchedule {
     private final Network network;
     private final SimEndpoints simEndpoints;
     private final Operators operators;
+    private final MembershipChanges membershipChanges;
     private final ReferenceLog referenceLog;
-    private final int initialMembers;
     private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
@@ -104,7 +102,6 @@ final class FaultSchedule {
     private final long meanPause;
     private final Map<Kind, Integer> faultCounts = new EnumMap<>(Kind.class);
     private boolean stopped;
-    private boolean membershipChanging;
 
     /// Whether the outcome of a configuration change is still undetermined.
     private boolean confChangeInDoubt;
@@ -123,10 +120,11 @@ final class FaultSchedule {
         this.simEndpoints = simEndpoints;
         this.operators = new Operators(simEndpoints, eventQueue, trace);
         this.referenceLog = referenceLog;
-        this.initialMembers = initialMembers;
         this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
+        this.membershipChanges = new MembershipChanges(
+                faultTarget, operators, referenceLog, initialMembers, eventQueue, random, () -> stopped);
         for (var kind : Kind.values()) {
             if (random.nextInt(3) != 0) {
                 kinds.add(kind);
@@ -134,6 +132,10 @@ final class FaultSchedule {
         }
         kinds.add(Kind.RECONNECT);
         meanPause = (200 + random.nextInt(2_000)) * EventQueue.MILLISECOND;
+    }
+
+    MembershipChanges membershipChanges() {
+        return membershipChanges;
     }
 
     /// Suppresses all faults until [#begin], including those triggered by an election.
@@ -269,7 +271,7 @@ final class FaultSchedule {
             case FULL_DISK -> host.fill(randomDuration(8_000));
             case READ_ERROR -> host.becomeUnreadable();
             case ROT -> {
-                return flipBit(host, up);
+                return membershipChanges.flipBit(host, up);
             }
             case DATABASE_ROT -> host.tryCorruptBackend();
             case INDEX_DAMAGE -> host.damageIndex();
@@ -312,13 +314,13 @@ final class FaultSchedule {
                 host.failInDefragmentation(1 + random.nextInt(40));
             }
             case ADD -> {
-                return add(host, up);
+                return membershipChanges.add(host, up);
             }
             case REMOVE -> {
-                return remove(host, up);
+                return membershipChanges.remove(host, up);
             }
             case MOVE -> {
-                return move(host, up);
+                return membershipChanges.move(host, up);
             }
             case FALSE_ALARM -> {
                 if (random.nextInt(3) != 0) {
@@ -434,102 +436,6 @@ final class FaultSchedule {
         return true;
     }
 
-    /// Returns whether the cluster is healthy enough to reconfigure. etcd also rejects membership changes otherwise.
-    private boolean isHealthy(List<Host> up) {
-        return !membershipChanging
-                && up.stream().filter(Host::isPublished).count()
-                        == referenceLog.members().size()
-                && faultTarget.hosts().stream().noneMatch(host -> !host.isUp() && !host.isGone());
-    }
-
-    private boolean add(Host through, List<Host> up) {
-        if (!isHealthy(up) || referenceLog.members().size() > initialMembers + 1) {
-            return false;
-        }
-        beginMembershipChange();
-        var added = faultTarget.newHost();
-        boolean asLearner = Feature.LEARNERS.in(referenceLog.clusterVersion()) && random.nextInt(3) != 0;
-        operators.add(through, added, asLearner, () -> {
-            membershipChanging = false;
-            addAgain(added);
-        });
-        return true;
-    }
-
-    /// Adds a learner before the faults begin, so that it is exposed to many of them.
-    void addLearner() {
-        var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
-        if (isHealthy(up)) {
-            beginMembershipChange();
-            operators.add(
-                    up.get(random.nextInt(up.size())), faultTarget.newHost(), true, () -> membershipChanging = false);
-        }
-    }
-
-    /// Adds the same peer URL under another member ID, bypassing the admission checks. This happens only before the
-    /// host has started: if it were removed before this change applies, the cluster would wait for a member that
-    /// never starts.
-    private void addAgain(Host added) {
-        var leader = faultTarget.hosts().stream()
-                .filter(host -> host.leads() && !host.isPaused())
-                .findFirst()
-                .orElse(null);
-        if (!stopped && leader != null && faultTarget.isToRun(added) && added.life() == 0) {
-            var duplicate = Member.of(1 + random.nextLong(1L << 40), List.of(Host.peerUrl(added.name)), "");
-            operators.reconfigure(leader, id -> Members.add(id, duplicate));
-        }
-    }
-
-    /// Removes a member, but no voter from three or fewer: the remaining member of a pair could wait forever for
-    /// the other's vote.
-    private boolean remove(Host through, List<Host> up) {
-        var victim = up.get(random.nextInt(up.size()));
-        boolean isLearner = referenceLog.learners().contains(victim.memberId());
-        if (!isHealthy(up) || (!isLearner && referenceLog.voters().size() <= 3)) {
-            return false;
-        }
-        beginMembershipChange();
-        operators.remove(through, victim, () -> membershipChanging = false);
-        return true;
-    }
-
-    /// Changes a member's peer URLs to its primary address, its alternate one, or both.
-    private boolean move(Host through, List<Host> up) {
-        var member = up.get(random.nextInt(up.size()));
-        // At 3.4 an update that races with the promotion marks the new voter as a learner again, as in etcd.
-        boolean mayRace = faultTarget.mayHave(Feature.UPDATE_REPLACES_LEARNER_MARK)
-                && referenceLog.learners().contains(member.memberId());
-        if (!isHealthy(up) || mayRace) {
-            return false;
-        }
-        beginMembershipChange();
-        var one = Host.peerUrl(member.name);
-        var other = Host.otherPeerUrl(member.name);
-        var urls = List.of(List.of(one), List.of(other), List.of(one, other), List.of(other, one));
-        operators.move(through, member, urls.get(random.nextInt(urls.size())), () -> membershipChanging = false);
-        return true;
-    }
-
-    /// Requests the promotion of each learner through any member: occasionally during the faults, and persistently
-    /// afterwards.
-    void promoteLearners() {
-        eventQueue.in(EventQueue.SECOND / 2 + randomDuration(500), () -> {
-            var serving = faultTarget.hosts().stream()
-                    .filter(host -> host.services() != null)
-                    .toList();
-            if (!serving.isEmpty() && (stopped || random.nextInt(6) == 0)) {
-                var through = serving.get(random.nextInt(serving.size()));
-                referenceLog.learners().forEach(learner -> operators.promote(through, learner));
-            }
-            promoteLearners();
-        });
-    }
-
-    private void beginMembershipChange() {
-        membershipChanging = true;
-        eventQueue.in(10 * EventQueue.SECOND, () -> membershipChanging = false);
-    }
-
     /// Disarms CORRUPT alarms periodically, because an alarm proposed during the faults may be committed long after
     /// them.
     void disarmCorruptAlarms() {
@@ -545,43 +451,6 @@ final class FaultSchedule {
             }
             disarmCorruptAlarms();
         });
-    }
-
-    // Corruption
-
-    /// Injects a bit flip, but only with three or more healthy voters, so that a quorum survives the loss of the
-    /// member.
-    private boolean flipBit(Host host, List<Host> up) throws IOException {
-        if (!isHealthy(up) || referenceLog.voters().size() < 3) {
-            return false;
-        }
-        beginMembershipChange();
-        host.flipBit();
-        return true;
-    }
-
-    /// Removes a lost member and adds a new one in its place.
-    void replace(Host lost) {
-        membershipChanging = true;
-        replace(lost, faultTarget.newHost());
-    }
-
-    private void replace(Host lost, Host successor) {
-        var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
-        boolean removed = !referenceLog.members().contains(lost.memberId());
-        if (removed && faultTarget.isToRun(successor)) {
-            membershipChanging = false;
-            return;
-        }
-        if (!up.isEmpty()) {
-            var through = up.get(random.nextInt(up.size()));
-            if (removed) {
-                operators.add(through, successor, false, () -> {});
-            } else {
-                operators.remove(through, lost, () -> {});
-            }
-        }
-        eventQueue.in(3 * EventQueue.SECOND, () -> replace(lost, successor));
     }
 
     // Clients
