@@ -1,6 +1,5 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.config.Clustering;
@@ -11,7 +10,6 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.workload.Profile;
 import dev.cetera.lab.workload.Scheduler;
 import dev.cetera.lab.workload.Workload;
-import dev.cetera.node.Callback;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
@@ -19,14 +17,11 @@ import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
-import dev.cetera.version.Version;
-import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -62,18 +57,6 @@ public final class ClusterSimulation {
     /// One in this many clusters of three or more bootstraps without its last initial member.
     private static final int LATE_MEMBER_ONE_IN = 8;
 
-    /// One in this many clusters that support Downgrade is downgraded during the faults.
-    private static final int DOWNGRADE_ONE_IN = 3;
-
-    /// One cluster in so many changes its release repeatedly; never one that is downgraded by etcd's protocol.
-    private static final int RELEASE_CHANGE_ONE_IN = 3;
-
-    /// One cluster in so many is upgraded by `--auto-upgrade-release`; never one whose release changes otherwise.
-    private static final int AUTO_UPGRADE_ONE_IN = 6;
-
-    /// The interval at which the operator cancels a downgrade that is still enabled after the faults.
-    private static final long CANCEL_INTERVAL = 300 * EventQueue.MILLISECOND;
-
     /// One in this many clusters that support learners gets one before the faults.
     private static final int LEARNER_ONE_IN = 3;
 
@@ -81,10 +64,6 @@ public final class ClusterSimulation {
             "LeaseCheckpoint=false", "LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=true");
 
     private final long seed;
-    private final Version release;
-    private final boolean downgrades;
-    private final boolean changesRelease;
-    private final boolean upgradesAutomatically;
     private final int initialMembers;
     private final boolean lastIsLate;
     private final Random random;
@@ -100,6 +79,7 @@ public final class ClusterSimulation {
     private final Trace trace;
     private final List<Host> hosts = new ArrayList<>();
     private final ReferenceLog referenceLog = new ReferenceLog(new LogListener());
+    private final ReleasePlan releasePlan;
     private final BugInjector bugInjector;
     private final Invariants invariants;
     private final Network network;
@@ -116,9 +96,6 @@ public final class ClusterSimulation {
     /// The hosts that are members according to the log.
     private final Set<Host> toRun = new HashSet<>();
 
-    /// The value of `--auto-upgrade-release` for the members that start from now on.
-    private String autoUpgrade = "off";
-
     private int crashes;
     private int configurations;
     private boolean shuttingDown;
@@ -128,12 +105,9 @@ public final class ClusterSimulation {
         this.initialMembers =
                 members == 3 && Math.floorMod(seed, EVEN_SIZE_ONE_IN) == EVEN_SIZE_ONE_IN - 1 ? 4 : members;
         this.lastIsLate = initialMembers > 2 && Math.floorMod(seed, LATE_MEMBER_ONE_IN) == 1;
-        this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
-        this.downgrades = Feature.DOWNGRADE.in(release) && Math.floorMod(seed, DOWNGRADE_ONE_IN) == 0;
-        this.changesRelease = Math.floorMod(seed, RELEASE_CHANGE_ONE_IN) == 2;
-        this.upgradesAutomatically = Math.floorMod(seed, AUTO_UPGRADE_ONE_IN) == 4;
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
+        this.releasePlan = new ReleasePlan(seed, hosts, referenceLog, eventQueue, trace);
         this.simLimits = SimLimits.any(child());
         // Do not use the first random number, which is similar for all small seeds.
         this.noClockDrift = random.nextInt(NO_DRIFT_ONE_IN) == 0;
@@ -153,7 +127,14 @@ public final class ClusterSimulation {
                 referenceLog,
                 simLimits.watchLimits().progressIntervalNanos());
         this.finalChecks = new FinalChecks(
-                referenceLog, invariants.stateChecks(), eventQueue, workload, simEndpoints, hosts, simLimits, release);
+                referenceLog,
+                invariants.stateChecks(),
+                eventQueue,
+                workload,
+                simEndpoints,
+                hosts,
+                simLimits,
+                releasePlan.initialRelease());
         this.faultSchedule = new FaultSchedule(
                 new FaultTarget(), network, simEndpoints, referenceLog, initialMembers, eventQueue, trace, child());
         workload.onSnapshot(finalChecks::snapshot);
@@ -216,14 +197,14 @@ public final class ClusterSimulation {
         if (random.nextBoolean()) {
             eventQueue.runUntil(eventQueue.now() + 5 * EventQueue.SECOND);
         }
-        if (Feature.LEARNERS.in(release) && random.nextInt(LEARNER_ONE_IN) == 0) {
+        if (Feature.LEARNERS.in(releasePlan.initialRelease()) && random.nextInt(LEARNER_ONE_IN) == 0) {
             // The strict reconfiguration check needs steady connections.
             eventQueue.runUntil(Math.max(eventQueue.now(), 6 * EventQueue.SECOND));
             faultSchedule.membershipChanges().addLearner();
         }
         faultSchedule.begin();
         faultSchedule.disarmCorruptAlarms();
-        if (Feature.LEARNERS.in(release) || changesRelease || upgradesAutomatically) {
+        if (releasePlan.mayHaveLearners()) {
             faultSchedule.membershipChanges().promoteLearners();
         }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
@@ -231,30 +212,15 @@ public final class ClusterSimulation {
             compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
         }
         V2Clients v2Clients = null;
-        if (random.nextInt(V2_CLIENTS_ONE_IN) == 0 && Feature.V2_API.in(release)) {
+        if (random.nextInt(V2_CLIENTS_ONE_IN) == 0 && Feature.V2_API.in(releasePlan.initialRelease())) {
             v2Clients = new V2Clients(eventQueue, trace, child(), hosts);
             v2Clients.sendUntil(end);
         }
-        if (downgrades) {
-            eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
-        }
-        var releaseChanges = changesRelease ? changeReleasesUntil(end, v2Clients != null) : null;
-        if (releaseChanges == null) {
-            referenceLog.permitReleaseChanges(this::isPermitted);
-        }
-        if (upgradesAutomatically) {
-            // The setting arrives with the restarts that the faults cause, so some members may never get it.
-            autoUpgrade = v2Clients == null ? "latest" : "3.5";
-        }
+        releasePlan.schedule(end, v2Clients != null, random);
         eventQueue.runUntil(end);
         trace.add("the faults end");
         faultSchedule.end();
-        if (downgrades) {
-            cancelDowngrade();
-        }
-        if (releaseChanges != null) {
-            finalChecks.await(releaseChanges::unfinished);
-        }
+        releasePlan.finish(finalChecks);
         // The quiescent scenarios take time too, so a run has either them or the calm phase.
         int ending = random.nextInt(CALM_ONE_IN);
         finalChecks.pass(ending == 0 ? CALM : 0);
@@ -306,57 +272,6 @@ public final class ClusterSimulation {
         }
     }
 
-    private ReleaseChanges changeReleasesUntil(long end, boolean needsV2) {
-        var targets = Releases.ALL.stream()
-                .filter(target -> !needsV2 || Feature.V2_API.in(target))
-                .toList();
-        var changes = new ReleaseChanges(eventQueue, trace, child(), hosts, referenceLog, targets);
-        changes.runUntil(end);
-        return changes;
-    }
-
-    /// Sends a downgrade request to every serving member. It may fail on all of them.
-    private void downgrade() {
-        var request = DowngradeRequest.newBuilder()
-                .setAction(DowngradeRequest.DowngradeAction.ENABLE)
-                .setVersion(VersionPolicy.previous(release).text())
-                .build();
-        for (var host : hosts) {
-            if (host.isUp() && host.services() != null) {
-                host.soon(host.life(), 0, () -> host.desk().downgrade(request, Callback.ignoring()));
-            }
-        }
-    }
-
-    /// Cancels the downgrade once it has lowered the version, unless restarts of all members have ended it. The
-    /// version then returns if no member has restarted since.
-    private void cancelDowngrade() {
-        var request = DowngradeRequest.newBuilder()
-                .setAction(DowngradeRequest.DowngradeAction.CANCEL)
-                .build();
-        boolean lowered = Objects.equals(referenceLog.clusterVersion(), referenceLog.downgradeTarget());
-        for (var host : hosts) {
-            if (lowered && host.isUp() && host.services() != null && host.desk().isDowngrading()) {
-                host.soon(host.life(), 0, () -> host.desk().downgrade(request, Callback.ignoring()));
-            }
-        }
-        if (!shuttingDown) {
-            eventQueue.in(CANCEL_INTERVAL, this::cancelDowngrade);
-        }
-    }
-
-    /// Returns whether the cluster may change to a version although no operator has requested it.
-    private boolean isPermitted(Version target) {
-        if (downgrades) {
-            return target.equals(release.withoutPatch());
-        }
-        return hosts.stream()
-                        .filter(host -> host.isUp() && referenceLog.members().contains(host.memberId()))
-                        .map(host -> host.state().config().autoUpgradeRelease())
-                        .allMatch(limit -> limit != null && limit.withoutPatch().equals(target))
-                && upgradesAutomatically;
-    }
-
     private Report report() {
         workload.tally().rows().forEach((kind, row) -> counts.add("requests", kind.name(), row.answered()));
         var total = workload.tally().total();
@@ -371,16 +286,12 @@ public final class ClusterSimulation {
                 .add("events", "elections", invariants.elections())
                 .add("events", "snapshots", network.snapshots())
                 .add("events", "members changed", configurations - initialMembers)
-                .add("events", "downgrades", referenceLog.downgradeTarget() == null ? 0 : 1)
-                .add("events", "release changes", referenceLog.releaseChanges())
-                .add("events", "restored versions", downgrades ? referenceLog.releaseChanges() : 0)
-                .add("events", "automatic upgrades", upgradesAutomatically ? referenceLog.releaseChanges() : 0)
                 .add("events", "promotions", referenceLog.promotions())
                 .add("events", "lease checkpoints", referenceLog.checkpoints())
-                .add("releases", release.shortText(), 1)
                 .add("events", "reads probed", probes.answered())
                 .add("events", "leases ended", referenceLog.leasesRevoked());
         counts.add("events", "lock waits", hosts.stream().mapToInt(Host::waits).sum());
+        releasePlan.count(counts);
         finalChecks.count(counts);
         return counts.report(trace.hash());
     }
@@ -449,8 +360,10 @@ public final class ClusterSimulation {
                 Retention.ALL,
                 SimLimits.SHRINKING,
                 Settings.DEFAULTS
-                        .with("initial-cluster-release", release.shortText())
-                        .with("auto-upgrade-release", autoUpgrade)
+                        .with(
+                                "initial-cluster-release",
+                                releasePlan.initialRelease().shortText())
+                        .with("auto-upgrade-release", releasePlan.autoUpgrade())
                         .with("feature-gates", gates(name)));
     }
 
@@ -595,7 +508,7 @@ public final class ClusterSimulation {
 
         @Override
         public boolean mayHave(Feature feature) {
-            return changesRelease || feature.in(release);
+            return releasePlan.mayHave(feature);
         }
 
         @Override
