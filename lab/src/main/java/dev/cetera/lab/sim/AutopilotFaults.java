@@ -65,7 +65,7 @@ final class AutopilotFaults {
             var victim = random.nextBoolean() ? process : any();
             eventQueue.in(random.nextInt(1 << random.nextInt(20)) * EventQueue.MICROSECOND, () -> inject(victim));
         } else if (!ended && random.nextInt(rarity) == 0) {
-            process.host.failSoon(Fault.CRASH, random.nextInt(40));
+            process.host.faults.failSoon(Fault.CRASH, random.nextInt(40));
         }
     }
 
@@ -93,10 +93,10 @@ final class AutopilotFaults {
             case BIT_FLIP, BACKEND_HEADER, WAL_LOST -> damage(kind, process);
             case KILL -> host.kill();
             case POWER_LOSS -> host.losePower();
-            case DISK_ERROR -> host.failSoon(Fault.IO_ERROR, random.nextInt(30));
-            case CRASH_IN_WRITE -> host.failSoon(Fault.CRASH, random.nextInt(30));
-            case DISK_FULL -> host.fill(duration);
-            case PAUSE -> host.pause(duration);
+            case DISK_ERROR -> host.faults.failSoon(Fault.IO_ERROR, random.nextInt(30));
+            case CRASH_IN_WRITE -> host.faults.failSoon(Fault.CRASH, random.nextInt(30));
+            case DISK_FULL -> host.faults.fill(duration);
+            case PAUSE -> host.scheduler.pause(duration);
             case ISOLATE ->
                 world.processes.forEach(other -> {
                     cut(host, other.host, duration);
@@ -130,7 +130,7 @@ final class AutopilotFaults {
         var host = process.host;
         process.deployment.invariants.damaged(process);
         if (kind == Kind.BIT_FLIP) {
-            host.flipBit();
+            host.faults.flipBit();
             return;
         }
         host.losePower();

@@ -253,7 +253,7 @@ final class AutopilotProcess {
         try {
             joiner = Joiner.open(host.config(), environment, damage);
         } catch (SimulatedCrash | IOException failed) {
-            host.stopped(failed);
+            host.faults.stopped(failed);
             return;
         }
         if (joiner == null) {
@@ -273,7 +273,7 @@ final class AutopilotProcess {
                 LONG_WAIT,
                 () -> ReferenceLog.check(
                         host.joiner() != joiner
-                                || host.awakeSince() > world.now() - LONG_WAIT
+                                || host.scheduler.awakeSince() > world.now() - LONG_WAIT
                                 || !joiner.report().getActivity().isEmpty(),
                         () -> host + " does not report what it waits for"));
     }
@@ -292,7 +292,7 @@ final class AutopilotProcess {
         var _ = joiner.attempt(new SimPeerClient(host, world.network, credentials), blocking)
                 .whenComplete((ready, failed) -> host.soon(life, failed == null && !ready ? ATTEMPT_PAUSE : 0, () -> {
                     if (failed != null) {
-                        host.stopped(CompletableFutures.cause(failed));
+                        host.faults.stopped(CompletableFutures.cause(failed));
                     } else if (ready) {
                         host.joined();
                         startMember();
@@ -305,7 +305,7 @@ final class AutopilotProcess {
     /// Drops the witnesses that are cut off from this process or do not serve. Called after each fault, too.
     void updateWitnesses() {
         witnesses = witnesses.stream()
-                .filter(other -> other.serving && world.network.reaches(host, other.host) && !host.isPaused())
+                .filter(other -> other.serving && world.network.reaches(host, other.host) && !host.scheduler.isPaused())
                 .toList();
     }
 

@@ -48,7 +48,7 @@ public final class AutopilotSimulation {
         } catch (Exception | Error failed) {
             throw new SimulationFailure(seed, members, all -> run(seed, members, all), failed, simulation.artifacts());
         } finally {
-            simulation.world.processes.forEach(process -> process.host.finishLongWork());
+            simulation.world.processes.forEach(process -> process.host.scheduler.finishLongWork());
         }
     }
 

@@ -171,7 +171,7 @@ public final class ClusterSimulation {
             throw new SimulationFailure(
                     seed, members, all -> run(seed, members, injectedBug, all), failed, simulation.artifacts());
         } finally {
-            simulation.hosts.forEach(Host::finishLongWork);
+            simulation.hosts.forEach(host -> host.scheduler.finishLongWork());
         }
     }
 
@@ -267,7 +267,7 @@ public final class ClusterSimulation {
         eventQueue.at(moment + EventQueue.SECOND, () -> workload.compact(0));
         for (var host : hosts) {
             if (random.nextBoolean()) {
-                host.slowDownCompactions();
+                host.scheduler.slowDownCompactions();
             }
         }
     }
@@ -290,7 +290,10 @@ public final class ClusterSimulation {
                 .add("events", "lease checkpoints", referenceLog.checkpoints())
                 .add("events", "reads probed", probes.answered())
                 .add("events", "leases ended", referenceLog.leasesRevoked());
-        counts.add("events", "lock waits", hosts.stream().mapToInt(Host::waits).sum());
+        counts.add(
+                "events",
+                "lock waits",
+                hosts.stream().mapToInt(host -> host.scheduler.waits()).sum());
         releasePlan.count(counts);
         finalChecks.count(counts);
         return counts.report(trace.hash());

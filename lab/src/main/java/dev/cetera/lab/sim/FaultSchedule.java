@@ -216,7 +216,7 @@ final class FaultSchedule {
         if (confChangeInDoubt) {
             others.forEach(other -> network.cut(other, leader));
         } else {
-            others.forEach(other -> other.keepBusy(2 * EventQueue.SECOND + randomDuration(1_000)));
+            others.forEach(other -> other.scheduler.keepBusy(2 * EventQueue.SECOND + randomDuration(1_000)));
         }
         long fall = 5 * EventQueue.MILLISECOND + randomDuration(confChangeInDoubt ? 20 : 200);
         unlessStopped(fall, () -> isolate(leader));
@@ -242,7 +242,7 @@ final class FaultSchedule {
     void completing(Host host) {
         if (!stopped && kinds.contains(Kind.CRASH_IN_INSTALLATION) && random.nextBoolean()) {
             faultCounts.merge(Kind.CRASH_IN_INSTALLATION, 1, Integer::sum);
-            host.failSoon(Fault.CRASH, 1 + random.nextInt(30));
+            host.faults.failSoon(Fault.CRASH, 1 + random.nextInt(30));
         }
     }
 
@@ -264,26 +264,26 @@ final class FaultSchedule {
         switch (kind) {
             case POWER -> host.losePower();
             case KILL -> host.kill();
-            case CRASH_IN_WRITE -> host.failSoon(Fault.CRASH, 1 + random.nextInt(60));
-            case DISK_ERROR -> host.failSoon(Fault.IO_ERROR, 1 + random.nextInt(60));
-            case SHORT_WRITE -> host.failSoon(Fault.SHORT_WRITE, 1 + random.nextInt(60));
-            case FAILED_SYNC -> host.failNextSync();
-            case FULL_DISK -> host.fill(randomDuration(8_000));
-            case READ_ERROR -> host.becomeUnreadable();
+            case CRASH_IN_WRITE -> host.faults.failSoon(Fault.CRASH, 1 + random.nextInt(60));
+            case DISK_ERROR -> host.faults.failSoon(Fault.IO_ERROR, 1 + random.nextInt(60));
+            case SHORT_WRITE -> host.faults.failSoon(Fault.SHORT_WRITE, 1 + random.nextInt(60));
+            case FAILED_SYNC -> host.faults.failNextSync();
+            case FULL_DISK -> host.faults.fill(randomDuration(8_000));
+            case READ_ERROR -> host.faults.becomeUnreadable();
             case ROT -> {
                 return membershipChanges.flipBit(host, up);
             }
             case DATABASE_ROT -> host.tryCorruptBackend();
-            case INDEX_DAMAGE -> host.damageIndex();
-            case INDEX_ROT -> host.flipIndexBit();
+            case INDEX_DAMAGE -> host.faults.damageIndex();
+            case INDEX_ROT -> host.faults.flipIndexBit();
             case FAULT_IN_INDEX -> {
                 var faults = List.of(Fault.values());
-                host.failInIndex(faults.get(random.nextInt(faults.size())));
+                host.faults.failInIndex(faults.get(random.nextInt(faults.size())));
             }
-            case PAUSE -> host.pause(randomDuration(4_000));
-            case STUCK_DISK -> host.stallDisk(randomDuration(5_000));
-            case SLOW_DISK -> host.slowDown(randomDuration(10_000));
-            case NO_ROOM -> host.exhaustResponseMemory(randomDuration(4_000));
+            case PAUSE -> host.scheduler.pause(randomDuration(4_000));
+            case STUCK_DISK -> host.scheduler.stallDisk(randomDuration(5_000));
+            case SLOW_DISK -> host.scheduler.slowDown(randomDuration(10_000));
+            case NO_ROOM -> host.faults.exhaustResponseMemory(randomDuration(4_000));
             case ISOLATE -> isolate(host);
             case ISOLATE_LEADER ->
                 isolate(up.stream().filter(Host::leads).findFirst().orElse(host));
@@ -311,7 +311,7 @@ final class FaultSchedule {
             case DEFRAGMENT -> operators.defragment(host);
             case CRASH_IN_DEFRAGMENT -> {
                 operators.defragment(host);
-                host.failInDefragmentation(1 + random.nextInt(40));
+                host.scheduler.failInDefragmentation(1 + random.nextInt(40));
             }
             case ADD -> {
                 return membershipChanges.add(host, up);

@@ -400,7 +400,7 @@ final class Invariants implements LogView.Listener {
             return;
         }
         long from = eventQueue.now() - HEARD_WITHIN;
-        if (from <= Math.max(now.leadsSince, host.awakeSince())) {
+        if (from <= Math.max(now.leadsSince, host.scheduler.awakeSince())) {
             return;
         }
         var others = lastHeard.getOrDefault(status.id(), Map.of());
@@ -423,7 +423,7 @@ final class Invariants implements LogView.Listener {
             now.waitsSince = eventQueue.now();
             return;
         }
-        long since = Math.max(Math.max(now.waitsSince, now.leadsSince), host.awakeSince());
+        long since = Math.max(Math.max(now.waitsSince, now.leadsSince), host.scheduler.awakeSince());
         ReferenceLog.check(
                 eventQueue.now() - since <= HEARD_WITHIN,
                 () -> host + " leads term " + status.term() + " with a WAL stalled after entry " + onDisk);

@@ -30,13 +30,13 @@ final class LeakChecks {
     String retainedGarbage(Host host) throws IOException {
         var log = host.log();
         // If a snapshot failed on a full disk, only further entries trigger the next one.
-        long max = host.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
+        long max = host.faults.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
         long behind = log.lastIndex() - log.baseIndex();
         if (behind > max) {
             return host + " has " + behind + " entries after its newest snapshot";
         }
         long bytes = log.bytesBehindBase();
-        if (!host.wasFull() && bytes > 2 * simLimits.logLimits().snapshotBytes()) {
+        if (!host.faults.wasFull() && bytes > 2 * simLimits.logLimits().snapshotBytes()) {
             return host + " has " + bytes + " bytes after its newest snapshot";
         }
         // A leader retains entries for a follower that has just installed a snapshot.

@@ -75,7 +75,7 @@ final class MembershipChanges {
     /// never starts.
     private void addAgain(Host added) {
         var leader = faultTarget.hosts().stream()
-                .filter(host -> host.leads() && !host.isPaused())
+                .filter(host -> host.leads() && !host.scheduler.isPaused())
                 .findFirst()
                 .orElse(null);
         if (!faultsStopped.getAsBoolean() && leader != null && faultTarget.isToRun(added) && added.life() == 0) {
@@ -141,7 +141,7 @@ final class MembershipChanges {
             return false;
         }
         beginMembershipChange();
-        host.flipBit();
+        host.faults.flipBit();
         return true;
     }
 

@@ -194,7 +194,7 @@ final class Network {
 
     /// Like [#connects], but `other` may also be waiting to join a cluster.
     boolean reaches(Host one, Host other) {
-        return other.isRunning() && !other.isPaused() && !route(one, other).cut && !route(other, one).cut;
+        return other.isRunning() && !other.scheduler.isPaused() && !route(one, other).cut && !route(other, one).cut;
     }
 
     private Route route(Host from, Host to) {

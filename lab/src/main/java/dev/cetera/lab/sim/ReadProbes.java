@@ -104,7 +104,7 @@ final class ReadProbes {
 
         /// Checks that the probe has completed, unless the member stopped or was paused.
         void requireEnd() {
-            boolean wasInterrupted = host.life() != life || host.awakeSince() > begun;
+            boolean wasInterrupted = host.life() != life || host.scheduler.awakeSince() > begun;
             ReferenceLog.check(completed || wasInterrupted, () -> host + " never completes a linearizable read");
         }
     }

@@ -166,9 +166,12 @@ final class SnapshotTransfer {
         /// Runs a step on the receiver after the network's delay.
         private void next(EventQueue.Action step) {
             eventQueue.in(link.delay(), () -> {
-                if (to.isUp() && to.isPaused()) {
+                if (to.isUp() && to.scheduler.isPaused()) {
                     next(step);
-                } else if (!to.isUp() || to.life() != life || link.isCut() || !to.now(life, () -> refusing(step))) {
+                } else if (!to.isUp()
+                        || to.life() != life
+                        || link.isCut()
+                        || !to.scheduler.now(life, () -> refusing(step))) {
                     interrupt();
                 }
             });
@@ -274,7 +277,7 @@ final class SnapshotTransfer {
             if (manifest != null && isNew) {
                 boolean indexed = to.indexChecks().checkReceived(to.disk(), received);
                 check(
-                        indexed || flipped || senderDamaged || sender.hasDiskFault() || to.hasDiskFault(),
+                        indexed || flipped || senderDamaged || sender.faults.hasDiskFault() || to.faults.hasDiskFault(),
                         () -> to + " discards the intact index of a snapshot");
                 link.count(indexed ? "with index" : "index discarded");
             }

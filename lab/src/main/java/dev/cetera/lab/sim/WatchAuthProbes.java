@@ -116,7 +116,7 @@ final class WatchAuthProbes {
                 host.desk().notWhenLeaderless(listener);
             }
             boolean hadLeader = leaderless.getOrDefault(host, eventQueue.now()) != since;
-            boolean wasInterrupted = host.life() != life || host.awakeSince() > since;
+            boolean wasInterrupted = host.life() != life || host.scheduler.awakeSince() > since;
             ReferenceLog.check(
                     told.get() || hadLeader || wasInterrupted,
                     () -> host + " does not notify lease keep-alive streams that it has no leader");
@@ -249,7 +249,8 @@ final class WatchAuthProbes {
 
         private void requireLeader() {
             // The error is queued behind any events that wait for a slow client.
-            long since = Math.max(leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.awakeSince()));
+            long since = Math.max(
+                    leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.scheduler.awakeSince()));
             ReferenceLog.check(
                     !isConnected() || eventQueue.now() - since < CLOSED_WITHIN,
                     () -> host + " keeps require-leader streams open without a leader");
@@ -268,7 +269,7 @@ final class WatchAuthProbes {
             var caller = user.isEmpty() ? new Caller.Anonymous() : new Caller.User(user);
             boolean may = host.desk().as(caller).mayWatch(key.toByteArray(), end.toByteArray()) == null;
             deniedSince = may ? Long.MAX_VALUE : Math.min(deniedSince, eventQueue.now());
-            long since = Math.max(deniedSince, Math.max(told, host.awakeSince()));
+            long since = Math.max(deniedSince, Math.max(told, host.scheduler.awakeSince()));
             ReferenceLog.check(
                     eventQueue.now() - since < CLOSED_WITHIN,
                     () -> host + " does not cancel the watch of '" + user + "' after a permission loss");

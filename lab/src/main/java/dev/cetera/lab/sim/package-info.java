@@ -16,8 +16,9 @@
 ///
 /// There are two independent sets of checks. The first observes the members from outside after every step. `Invariants`
 /// inspects outgoing messages and the logs on disk (`LogView`). `ReferenceLog` is the log that all members must agree
-/// on, with the resulting states and responses. `WatchAuthProbes` watch with permissions that this log revokes,
-/// `AuthProbes` send requests that only some users may make, and `Backups` are opened and verified.
+/// on; `StateChecks` and `ResponseChecks` compare the members and their responses with it. `WatchAuthProbes` watch with
+/// permissions that this log revokes, `AuthProbes` send requests that only some users may make, and `Backups` are
+/// opened and verified.
 ///
 /// The second set sees only client requests, responses and lease expiries, and runs the checkers of
 /// [dev.cetera.lab.check] on them at the end. By then the faults have stopped; the cluster must recover within a

@@ -1,0 +1,356 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.disk.Fault;
+import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.lab.sim.Host.Stage;
+import dev.cetera.node.engine.Timers;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.EnumSet;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Decides when the loops, timers and background tasks of a [Host]'s member run, including the pauses and stalls that
+/// faults cause. Confined to the simulation thread.
+final class HostScheduler {
+    private static final Stage[] STAGES = Stage.values();
+
+    private final Host host;
+    private final EventQueue eventQueue;
+    private final Trace trace;
+    private final Random random;
+
+    /// The stages that are already scheduled.
+    private final Set<Stage> scheduledStages = EnumSet.noneOf(Stage.class);
+
+    private long pausedUntil;
+
+    /// The time until which deferred events wait, even if the pause was cut short.
+    private long heldUntil;
+
+    private long stuckUntil;
+    private long slowUntil;
+    private long busyUntil;
+
+    /// Whether the member pauses for a long time between compaction batches.
+    private boolean slowCompactions;
+
+    private int crashInDefragmentation;
+    private @Nullable String currentMethod;
+    private @Nullable SimThread simThread;
+    private int waits;
+
+    HostScheduler(Host host, EventQueue eventQueue, Trace trace, Random random) {
+        this.host = host;
+        this.eventQueue = eventQueue;
+        this.trace = trace;
+        this.random = random;
+    }
+
+    /// Forgets the pauses and the scheduled stages of the previous incarnation.
+    void reset() {
+        endPause();
+        heldUntil = 0;
+        busyUntil = 0;
+        scheduledStages.clear();
+    }
+
+    void endPause() {
+        pausedUntil = 0;
+    }
+
+    boolean isPaused() {
+        return eventQueue.now() < pausedUntil;
+    }
+
+    /// Returns the time until which a pause held back events, or 0 if there was no pause.
+    long awakeSince() {
+        return heldUntil;
+    }
+
+    /// Suspends the member for a while. The deferred events run when it resumes.
+    void pause(long nanos) {
+        trace.add(host.name, "is paused");
+        pausedUntil = eventQueue.now() + nanos;
+        heldUntil = Math.max(heldUntil, pausedUntil);
+    }
+
+    /// Stalls WAL and backend writes for a while.
+    void stallDisk(long nanos) {
+        trace.add(host.name, "has a stuck disk");
+        stuckUntil = eventQueue.now() + nanos;
+    }
+
+    void slowDown(long nanos) {
+        trace.add(host.name, "has a slow disk");
+        slowUntil = eventQueue.now() + nanos;
+    }
+
+    /// Stalls the apply loop for a while, as a slow entry would.
+    void keepBusy(long nanos) {
+        trace.add(host.name, "is busy");
+        busyUntil = eventQueue.now() + nanos;
+    }
+
+    /// Slows compactions until the faults end.
+    void slowDownCompactions() {
+        slowCompactions = true;
+    }
+
+    /// Cuts the power at the given disk operation of the next defragmentation, if it gets that far.
+    void failInDefragmentation(int operations) {
+        crashInDefragmentation = operations;
+    }
+
+    void heal() {
+        crashInDefragmentation = 0;
+        pausedUntil = Math.min(pausedUntil, eventQueue.now());
+        stuckUntil = Math.min(stuckUntil, eventQueue.now());
+        slowUntil = Math.min(slowUntil, eventQueue.now());
+        busyUntil = Math.min(busyUntil, eventQueue.now());
+        slowCompactions = false;
+    }
+
+    /// Returns a random pause between two compaction batches.
+    long compactionPause() {
+        return (slowCompactions ? 300 + random.nextInt(2_000) : 5 + random.nextInt(20)) * EventQueue.MILLISECOND;
+    }
+
+    // Background tasks
+
+    /// Returns the executors of the current incarnation.
+    SimServices.Executors executors() {
+        return new Executors(host.life());
+    }
+
+    void setCurrentMethod(@Nullable String method) {
+        currentMethod = method;
+    }
+
+    boolean hasLongWork() {
+        return simThread != null;
+    }
+
+    /// Removes the background thread without ending it. The caller passes it to [#finish].
+    @Nullable
+    SimThread detachLongWork() {
+        var detached = simThread;
+        simThread = null;
+        return detached;
+    }
+
+    void finish(@Nullable SimThread detached) {
+        simThread = detached;
+        finishLongWork();
+    }
+
+    /// Ends the member's background thread, if it has one.
+    void finishLongWork() {
+        if (simThread != null) {
+            waits += simThread.waits();
+            simThread.finish();
+            simThread = null;
+        }
+    }
+
+    /// Returns how often one of the member's loops waited for a lock held by long-running work.
+    int waits() {
+        return waits;
+    }
+
+    // Loops
+
+    /// Schedules an action for the given incarnation. It is dropped if that incarnation has ended, and deferred
+    /// while the member is paused.
+    void soon(int incarnation, long delayNanos, EventQueue.Action what) {
+        eventQueue.in(
+                delayNanos,
+                () -> happen(incarnation, () -> {
+                    what.happen();
+                    if (incarnation == host.life() && host.isUp()) {
+                        wake();
+                    }
+                }));
+    }
+
+    /// Like [#soon], but runs the action immediately.
+    ///
+    /// @return false if the incarnation had ended or ends during the action, which then may not have run
+    boolean now(int incarnation, EventQueue.Action what) throws Exception {
+        happen(incarnation, () -> {
+            what.happen();
+            wake();
+        });
+        return incarnation == host.life() && host.isUp();
+    }
+
+    private void happen(int incarnation, EventQueue.Action what) throws Exception {
+        if (incarnation != host.life() || !host.isRunning()) {
+            return;
+        }
+        if (isPaused()) {
+            eventQueue.at(pausedUntil, () -> happen(incarnation, what));
+            return;
+        }
+        try {
+            what.happen();
+        } catch (SimulatedCrash | IOException | UncheckedIOException failed) {
+            host.faults.stopped(failed);
+            return;
+        }
+        host.checkSyncs();
+    }
+
+    @FunctionalInterface
+    interface PeriodicTask {
+        void call(Timers timers);
+    }
+
+    /// Schedules a periodic task. Runs missed during a pause all happen when it ends. Members without clock drift
+    /// run their tasks at the same instants.
+    void every(long ownNanos, PeriodicTask periodicTask) {
+        long period = host.clock.trueNanos(ownNanos);
+        long first = host.clock.isTrue() ? period - eventQueue.now() % period : random.nextLong(period);
+        next(host.life(), eventQueue.now() + first, period, periodicTask);
+    }
+
+    private void next(int incarnation, long moment, long period, PeriodicTask periodicTask) {
+        eventQueue.at(
+                moment,
+                () -> happen(incarnation, () -> {
+                    next(incarnation, moment + period, period, periodicTask);
+                    periodicTask.call(host.engine().timers());
+                    wake();
+                }));
+    }
+
+    /// Schedules all stages, because there may be new work.
+    void wake() {
+        for (var stage : STAGES) {
+            wake(stage);
+        }
+    }
+
+    private void wake(Stage stage) {
+        if (scheduledStages.add(stage)) {
+            int incarnation = host.life();
+            long stall = Math.max(0, stalledUntil(stage) - eventQueue.now());
+            eventQueue.in(stall + delay(stage), () -> happen(incarnation, () -> turn(stage)));
+        }
+    }
+
+    private long stalledUntil(Stage stage) {
+        return switch (stage) {
+            case WAL, BOLT, WAL_READ -> stuckUntil;
+            case APPLY -> busyUntil;
+            case RAFT, WATCH -> 0;
+        };
+    }
+
+    private long delay(Stage stage) {
+        return switch (stage) {
+            case RAFT -> random.nextInt(300) * EventQueue.MICROSECOND;
+            case APPLY, WATCH -> random.nextInt(random.nextInt(20) == 0 ? 50_000 : 500) * EventQueue.MICROSECOND;
+            case WAL, BOLT, WAL_READ -> {
+                long usual = (100 + random.nextInt(stage == Stage.BOLT ? 20_000 : 4_000)) * EventQueue.MICROSECOND;
+                yield eventQueue.now() < slowUntil ? usual * 50 : usual;
+            }
+        };
+    }
+
+    private void turn(Stage stage) throws Exception {
+        scheduledStages.remove(stage);
+        if (eventQueue.now() < stalledUntil(stage)) {
+            wake();
+        } else if (host.work(stage)) {
+            if (stage == Stage.WATCH) {
+                wake(stage);
+            } else {
+                host.stepped();
+                wake();
+            }
+        }
+    }
+
+    /// A member's executors for long-running work.
+    private final class Executors implements SimServices.Executors {
+        private final int incarnation;
+
+        /// Runs a defragmentation on its own thread, so that other work contends for its locks.
+        private void defragment(Runnable task) {
+            if (simThread != null) {
+                task.run(); // waits for the defragmentation in progress
+                return;
+            }
+            if (crashInDefragmentation > 0) {
+                host.faults.failSoon(Fault.CRASH, crashInDefragmentation);
+                crashInDefragmentation = 0;
+            }
+            var begun = new SimThread(task);
+            simThread = begun;
+            stepLater(begun);
+        }
+
+        private void stepLater(SimThread begun) {
+            soon(
+                    incarnation,
+                    (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND,
+                    () -> {
+                        if (step(begun)) {
+                            stepLater(begun);
+                        } else {
+                            waits += begun.waits();
+                            simThread = null;
+                        }
+                    });
+        }
+
+        private static boolean step(SimThread begun) throws Exception {
+            try {
+                return begun.step();
+            } catch (Exception | Error thrown) {
+                throw thrown;
+            } catch (Throwable other) {
+                throw new IllegalStateException(other);
+            }
+        }
+
+        Executors(int incarnation) {
+            this.incarnation = incarnation;
+        }
+
+        @Override
+        public void run(Runnable task) {
+            SimThread.yieldPoint();
+            boolean defragments = "Defragment".equals(currentMethod);
+            soon(
+                    incarnation,
+                    (50 + random.nextInt(random.nextInt(10) == 0 ? 200_000 : 2_000)) * EventQueue.MICROSECOND,
+                    () -> {
+                        if (defragments) {
+                            defragment(task);
+                        } else {
+                            task.run();
+                        }
+                    });
+        }
+
+        @Override
+        public boolean isCrowded() {
+            return random.nextInt(300) == 0;
+        }
+
+        @Override
+        public boolean isHeldUp() {
+            return random.nextInt(4) == 0;
+        }
+
+        @Override
+        public void watchesWait() {
+            if (incarnation == host.life()) {
+                wake(Stage.WATCH);
+            }
+        }
+    }
+}
